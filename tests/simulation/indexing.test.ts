@@ -58,12 +58,25 @@ test('a job may stay failed after a fault of the scenario', async () => {
 	assert.ok(failedJobs > 0);
 });
 
-test('a job whose request fails without a fault does not drain', async () => {
-	const sending: Edit = [
-		CALL,
-		`const response = await fetch('https://search.example', { signal: AbortSignal.timeout(100) });
-		if (!response.ok) throw new Error('It was not indexed.');`,
-	];
+const sending: Edit = [
+	CALL,
+	`const response = await fetch('https://search.example', { signal: AbortSignal.timeout(100) });
+	if (!response.ok) throw new Error('It was not indexed.');`,
+];
+
+test('a job may stay failed if the double of the scenario is down at times', async () => {
+	let requests = 0;
+	const { report, failedJobs } = await run([sending], {}, (world) =>
+		world.double(
+			'https://search.example',
+			() => new Response(null, { status: requests++ % 2 ? 200 : 503 }),
+		),
+	);
+	assert.deepEqual(namesOf(report), []);
+	assert.ok(failedJobs > 0);
+});
+
+test('a job whose request always fails, without a fault, does not drain', async () => {
 	const servers = {
 		slow: () => new Promise<Response>((resolve) => setTimeout(resolve, 200, new Response())),
 		broken: () => new Response(null, { status: 500 }),

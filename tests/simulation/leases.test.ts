@@ -44,6 +44,11 @@ test('it gets none if it compares the term, or if the renewal replaces it', asyn
 	assert.deepEqual(namesOf(await run(renewAndWait, [withoutTerm, withKey])), []);
 });
 
+test('it gets none if the renewal has started another row', async () => {
+	const ofSuccessor: Edit = ['{ id, term: lease.term }', "{ id: 'l-2', term: 1 }"];
+	assert.deepEqual(namesOf(await run(renewAndWait, [withoutTerm, ofSuccessor])), []);
+});
+
 async function terminateTwice(world: World): Promise<void> {
 	for (const _ of [1, 2]) await clientOf(world, 'ada').terminate({ id: 'l-1' });
 }
@@ -60,6 +65,25 @@ test('a repeated change gets a warning if a projection subtracts for it again', 
 test('it gets none from a projection that only counts events', async () => {
 	const counting: Edit = ['count = count - 1', 'count = count + 1'];
 	assert.deepEqual(namesOf(await run(terminateTwice, [withoutState, counting])), []);
+});
+
+test('it gets none from a projection that adds what it subtracts, and also counts events', async () => {
+	const edits: readonly Edit[] = [
+		withoutState,
+		[
+			'tables: { totals:',
+			"tables: { days: { columns: 'id text primary key, total bigint' }, totals:",
+		],
+		[
+			"t.run`update ${tables.totals} set count = count - 1 where id = 'all'`",
+			`Promise.all([
+				t.run\`update \${tables.totals} set count = count - 1 where id = 'all'\`,
+				t.run\`update \${tables.totals} set count = count + 1 where id = 'all'\`,
+				t.run\`insert into \${tables.days} as day values ('one', 1) on conflict (id) do update set total = day.total + 1\`,
+			])`,
+		],
+	];
+	assert.deepEqual(namesOf(await run(terminateTwice, edits)), []);
 });
 
 test('the story of a race with a projection shows its write', async () => {

@@ -105,6 +105,7 @@ test('a column counts seats under any usual name, unless that names money', asyn
 		seats_available: true,
 		reserved_seats: true,
 		num_booked: true,
+		seatsTaken: true,
 		seat_fees: false,
 		seats_income_minor: false,
 	};

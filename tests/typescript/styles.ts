@@ -175,7 +175,7 @@ export const styles: Readonly<Record<string, Style>> = {
 	},
 	'merged-with-declare': {
 		'index.ts': `namespace A { export declare const late: number; export const process = 2; }
-			namespace A { declare const process: object; Object.assign(A, { late: 3 }); export const all = [typeof process, late]; }${check("A.all.join() === 'object,3'")}`,
+			namespace A { declare var process: object; declare var process: object; Object.assign(A, { late: 3 }); export const all = [typeof process, late]; }${check("A.all.join() === 'object,3'")}`,
 	},
 	'merged-enum-with-scopes': {
 		'index.ts': `enum E { a = 1 }\nenum E { b = ((a: number) => a)(2) }${check('E.b === 2')}`,

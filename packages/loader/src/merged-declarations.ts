@@ -113,13 +113,13 @@ function declareExports(
 	});
 }
 
-/** Turns `declare const` into `let`, because the transform would remove its names. */
+/** Turns `declare const` into `var`, because the transform would remove its names. */
 function withVariablesDefined(source: string): string {
 	const found = mask(source).matchAll(/\bdeclare[^\S\n]+(?:const|let|var)\b(?!\s+enum\b)/g);
 	const edits = found.map(({ 0: { length }, index }) => ({
 		start: index,
 		end: index + length,
-		text: 'let',
+		text: 'var',
 	}));
 	return edited(source, [...edits]);
 }

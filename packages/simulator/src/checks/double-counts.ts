@@ -155,13 +155,18 @@ function companionsOf({ transaction }: RecordedStatement): readonly RecordedStat
 }
 
 /** The counters that projections move for the events of a transaction. One that never subtracts may be meant to count every event. */
-function projectedCountsOf({ run }: RecordedTransaction): readonly RecordedStatement[] {
+function projectedCountsOf({ run, actions }: RecordedTransaction): readonly RecordedStatement[] {
+	const applied = (run?.projected ?? []).filter(
+		(one) => hasCommitted(one) && actions.some(({ target }) => target === one.address),
+	);
 	// A rebuild applies each event again.
-	const byEvent = Map.groupBy(run?.projected?.filter(hasCommitted) ?? [], ({ key }) => key);
+	const byEvent = Map.groupBy(applied, ({ key }) => key);
 	return [...byEvent.values()].flatMap(([first]) => {
 		const writes = (first as HandlerRun).transactions.flatMap(writesOf);
 		const counts = writes.filter((write) => countersOf(write).length > 0);
-		return counts.some(({ shape }) => SUBTRACTS.test(shape.text)) ? counts : [];
+		const subtracts = (count: RecordedStatement): boolean =>
+			SUBTRACTS.test(count.shape.text) && !counts.some((other) => mayCancel(count, other));
+		return counts.some(subtracts) ? counts : [];
 	});
 }
 

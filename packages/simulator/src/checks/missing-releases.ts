@@ -10,12 +10,10 @@ import type { Suspicion } from './suspicion.ts';
 /** After such a state, a failure has nothing to give back. */
 const FULFILLED = /ship|dispatch|transit|deliver|complete|fulfil|redeem|used|return/i;
 
-/** The whole name of a column. */
-const OCCUPANCY = /^(?:num_)?(?:taken|booked|occupied|enrolled|free|left)(?:_count)?$/;
-
-/** Words in the name of a column. */
-const PLACE = /^(?:seats|places|spots|slots)$/;
-const MONEY = /^(?:amount|price|fees?|cost|income|revenue|deposits?|minor|cents)$/;
+/** Names of columns. They are in lower case, so the words of one in camel case are joined. */
+const OCCUPANCY = /^(?:num_?)?(?:taken|booked|occupied|enrolled|free|left)(?:_?count)?$/;
+const PLACES = /seats|places|spots|slots/;
+const MONEY = /amount|price|fee|cost|income|revenue|deposit|minor|cents/;
 
 /**
  * Finds a way to call a row off that never releases what the row has acquired, although another way always does: `cancel`
@@ -46,8 +44,7 @@ function isOwedPlace({ resource }: Movement, { state }: StateWrite): boolean {
 /** Whether a column counts occupied or free places, as `seats_sold` or `num_booked` do. @param resource Its table and its name. */
 function countsPlaces(resource: string): boolean {
 	const column = resource.split(' ').at(-1) as string;
-	const has = (pattern: RegExp): boolean => column.split('_').some((word) => pattern.test(word));
-	return OCCUPANCY.test(column) || (has(PLACE) && !has(MONEY));
+	return OCCUPANCY.test(column) || (PLACES.test(column) && !MONEY.test(column));
 }
 
 function deviationsIn(

@@ -1,6 +1,6 @@
 import { assignedValue } from '../recording/assignments.ts';
 import { changesState } from '../recording/changes-state.ts';
-import { concernSameRows, namesRows, readBefore } from '../recording/identifiers.ts';
+import { concernSameRows, identifiersIn, namesRows, readBefore } from '../recording/identifiers.ts';
 import { delayedJobsOf, timeOfJob } from '../recording/moved-deadlines.ts';
 import type { Recording } from '../recording/recording.ts';
 import {
@@ -72,6 +72,8 @@ function renewalOf(job: Action, writes: readonly RecordedStatement[]): Restart |
 	const isRenewal = (one: Action): boolean =>
 		RENEWS.test(one.run.address.split('/').at(-1) as string) &&
 		one.run.address !== job.target &&
+		// A renewal may also start a successor, whose timer is its own.
+		identifiersIn(job.input).every((id) => identifiersIn(one.input).includes(id)) &&
 		restarts(one, job);
 	const next = later.flatMap(delayedJobsOf).findLast(isRenewal);
 	return next && { job: next };

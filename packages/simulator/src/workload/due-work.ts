@@ -107,6 +107,10 @@ function hasFailedByFault(job: JobSummary, host: WorkloadWorld): boolean {
 	);
 	const actions = last?.actions ?? [];
 	if (actions.some((one) => one.isGuessed && responseOf(one)?.ok === false)) return true;
+	// A double may be down at times, but requests that never succeed point to the app.
+	const hasFailedRequest = actions.some(isFailedRequest);
+	const isSuccess = (run: HandlerRun) => run.address === job.command && hasSucceeded(run);
+	if (hasFailedRequest && host.recording.runs.some(isSuccess)) return true;
 	// The attempt of a handler that has succeeded lasts until its response arrives.
 	const endMs = last && !hasSucceeded(last) ? last.end?.atMs : undefined;
 	if (!host.hadFaults(endMs)) return false;
@@ -114,7 +118,7 @@ function hasFailedByFault(job: JobSummary, host: WorkloadWorld): boolean {
 	const errors = [last, ...actions].map((one) => errorOf(one?.end)).flatMap(withCauses);
 	const codes = errors.flatMap((error) => (isFlotillaError(error) ? error.code : []));
 	return (
-		actions.some(isFailedRequest) ||
+		hasFailedRequest ||
 		[...codes, ...(/FLOTILLA_\w+/.exec(job.error) ?? [])].some(
 			(code) => isRetryable(code) || code === 'FLOTILLA_WORK_CRASHED',
 		)

@@ -9,7 +9,7 @@ import { nodeHost } from '../../node/node-host.ts';
 import type { Service } from '../../service/service.ts';
 import type { UnitOfWork } from '../../work/unit-of-work.ts';
 import { appendEvents } from '../events/append.ts';
-import { commitMessageOf } from '../events/commit-message.ts';
+import { commitMessageOf } from '../events/change-signal.ts';
 import { messagingMigrations } from '../events/migrations.ts';
 import { readersMessage } from '../events/readers.ts';
 import { ServedLog } from './served-log.ts';

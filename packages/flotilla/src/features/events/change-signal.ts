@@ -1,5 +1,6 @@
 import type { Cancellation } from '../../context/cancellation.ts';
 import type { Clock } from '../../host/clock.ts';
+import { formatLimits } from '../../host/format-limits.ts';
 import { InFlight } from '../../host/in-flight.ts';
 
 /** Notifies the watchers of an ordering key after a commit. */
@@ -91,4 +92,20 @@ export class Watcher {
 	[Symbol.dispose](): void {
 		this.close();
 	}
+}
+
+/** Encodes the ordering keys that a commit has changed for other instances, as a JSON array. An empty message stands for any key. */
+export function commitMessageOf(keys: readonly string[]): string {
+	const message = JSON.stringify(keys);
+	return Buffer.byteLength(message) <= formatLimits.notificationBytes ? message : '';
+}
+
+/** Other features send their own messages over the same database. */
+export function isCommitMessage(message: string): boolean {
+	return message === '' || message.startsWith('[');
+}
+
+/** Returns `undefined` if any key may have changed. */
+export function keysOf(commitMessage: string): readonly string[] | undefined {
+	return commitMessage === '' ? undefined : JSON.parse(commitMessage);
 }

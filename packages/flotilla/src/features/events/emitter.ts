@@ -6,8 +6,7 @@ import type { TransactionPart, TransactionRun } from '../../work/transaction-par
 import type { UnitOfWork } from '../../work/unit-of-work.ts';
 import { AwaitedOutcomes } from './awaited-outcomes.ts';
 import type { Broadcaster } from './broadcaster.ts';
-import { ChangeSignal } from './change-signal.ts';
-import { commitMessageOf, isCommitMessage, keysOf } from './commit-message.ts';
+import { ChangeSignal, commitMessageOf, isCommitMessage, keysOf } from './change-signal.ts';
 import { Emission, type EmissionParts } from './emission.ts';
 import type { LogDispatcher } from './log-dispatcher.ts';
 import { type LogHandle, LogWriter, logMember } from './log-writer.ts';

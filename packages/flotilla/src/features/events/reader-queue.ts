@@ -22,8 +22,7 @@ import {
 } from './delivery-retries.ts';
 import type { RetryPolicies } from './event-messages.ts';
 import { eventLimits } from './limits.ts';
-import type { StoredEvent } from './log.ts';
-import type { LogReads } from './log-reads.ts';
+import type { LogReads, StoredEvent } from './log.ts';
 import {
 	countBacklog,
 	failedEventId,

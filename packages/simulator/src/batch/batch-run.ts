@@ -417,7 +417,7 @@ function failureOf({ how, message }: Lost): Failure {
 /** A saved finding is not shrunk again, so it lacks at most its story. */
 function stopped({ regression }: OpenFinding): string {
 	return regression === undefined
-		? 'The batch was stopped. To shrink this finding, run its replay command, but leave out --trace.'
+		? 'The batch was stopped. To shrink this finding, run its seed again, but leave out --trace.'
 		: 'The batch was stopped. For its whole story, replay its file without --trace.';
 }
 

@@ -1,7 +1,7 @@
 import { isDeclaredError } from 'flotilla';
 import { assignedValue } from '../recording/assignments.ts';
 import { bindingsOf } from '../recording/bindings.ts';
-import { concernSameRows, namesRows } from '../recording/identifiers.ts';
+import { concernSameRows, isKeyColumn, namesRows } from '../recording/identifiers.ts';
 import type { Recording } from '../recording/recording.ts';
 import {
 	errorOf,
@@ -201,7 +201,8 @@ function rejectsOtherUser(
 	);
 	// A workload also sends the names of users as ids.
 	const given = scalarsIn(run.input);
-	const isOtherId = ({ value }: (typeof keys)[number]) => value !== caller && given.includes(value);
+	const isOtherId = ({ value, column }: (typeof keys)[number]): boolean =>
+		value !== caller && (given.includes(value) || isKeyColumn(column));
 	if (given.includes(caller) && !keys.some(isOtherId)) return false;
 	// The caller may only have no row yet, such as a profile.
 	const namesOtherKey = keys.some(

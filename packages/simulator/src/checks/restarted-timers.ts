@@ -1,7 +1,7 @@
 import { assignedValue } from '../recording/assignments.ts';
 import { changesState } from '../recording/changes-state.ts';
 import { concernSameRows, identifiersIn, namesRows, readBefore } from '../recording/identifiers.ts';
-import { delayedJobsOf, timeOfJob } from '../recording/moved-deadlines.ts';
+import { delayedJobsOf, setsTime, timeOfJob } from '../recording/moved-deadlines.ts';
 import type { Recording } from '../recording/recording.ts';
 import {
 	type Action,
@@ -68,7 +68,8 @@ function restartOf(job: Action, writes: readonly RecordedStatement[]): Restart |
 /** @param writes Those of the job's row before its own, in their order. */
 function renewalOf(job: Action, writes: readonly RecordedStatement[]): Restart | undefined {
 	const start = writes.findLastIndex(({ transaction }) => transaction === job.transaction);
-	const later = start < 0 ? [] : writes.slice(start + 1);
+	// `earlyTimers` checks a renewal that stores its deadline.
+	const later = start < 0 ? [] : writes.slice(start + 1).filter((write) => !setsTime(write));
 	const isRenewal = (one: Action): boolean =>
 		RENEWS.test(one.run.address.split('/').at(-1) as string) &&
 		one.run.address !== job.target &&

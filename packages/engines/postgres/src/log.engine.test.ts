@@ -5,7 +5,6 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { setTimeout } from 'node:timers/promises';
 import { app, contract, service } from 'flotilla';
 import { run } from 'flotilla/run';
 import connect from 'postgres';
@@ -278,6 +277,10 @@ test('two instances deliver in order to readers that share their reads, beside a
 	await using opened = new AsyncDisposableStack();
 	const prefix = `log_${randomUUID().slice(0, 8)}_`;
 	const seen = { mail: [] as string[], search: [] as string[], stock: [] as string[] };
+	const [keys, rounds] = [8, 10];
+	// `stock` gets no event of its parked key.
+	const deliveries = (3 * keys - 1) * rounds;
+	const delivered = Promise.withResolvers<void>();
 	opened.defer(dropDatabases(prefix, ['orders', ...Object.keys(seen)]));
 	const readers = Object.entries(seen).map(([name, ids]) =>
 		service(contract(name, { version: 1 }), { needs: { orders: Orders }, migrations: [] }, () => ({
@@ -288,6 +291,7 @@ test('two instances deliver in order to readers that share their reads, beside a
 						handler: ({ id }, { id: eventId }) => {
 							if (name === 'stock' && id === '0') throw new Error('no such product');
 							if (!ids.includes(`${id} ${eventId}`)) ids.push(`${id} ${eventId}`);
+							if (Object.values(seen).flat().length === deliveries) delivered.resolve();
 						},
 					},
 				},
@@ -302,16 +306,13 @@ test('two instances deliver in order to readers that share their reads, beside a
 		return opened.use(await run(shop, { dataDir, databases, logLevel: 'error' })).client(Orders);
 	};
 	const clients = [await start(), await start()];
-	const [keys, rounds] = [8, 10];
 	for (let round = 0; round < rounds; round++) {
 		const placing = Array.from({ length: keys }, (_, id) =>
 			clients[(id + round) % 2]?.place({ id: `${id}` }),
 		);
 		await Promise.all(placing);
 	}
-	const expected = [keys * rounds, keys * rounds, (keys - 1) * rounds];
-	while (Object.values(seen).some((ids, index) => ids.length < (expected[index] ?? 0)))
-		await setTimeout(10);
+	await delivered.promise;
 	const log = connect(server ?? '', { max: 1, database: `${prefix}orders` });
 	opened.defer(() => log.end());
 	const rows = await log`select ordering_key, id from flotilla_log order by position`;

@@ -42,19 +42,18 @@ export function restartedTimers({ transactions }: Recording): Suspicion[] {
 				.filter(
 					(other) => other.transaction !== write.transaction && concernSameRows(write, other),
 				);
-			const restart = restartOf(job, earlier) ?? renewalOf(job, earlier);
+			const start = earlier.findLastIndex(({ transaction }) => transaction === job.transaction);
+			if (start < 0) return [];
+			const between = earlier.slice(start + 1);
+			const restart = restartOf(job, between) ?? renewalOf(job, between);
 			return restart && !mayHaveReason(write) ? suspicionOf(job, restart, write) : [];
 		}),
 	);
 }
 
-/** @param writes Those of the job's row before its own, in their order. */
+/** @param writes Those of the job's row between its enqueue and its own write, in their order. */
 function restartOf(job: Action, writes: readonly RecordedStatement[]): Restart | undefined {
-	const start = writes.findLastIndex(({ transaction }) => transaction === job.transaction);
-	if (start < 0) return undefined;
-	const changes = writes
-		.slice(start + 1)
-		.filter((write) => write.shape.verb === 'insert' || changesState(write));
+	const changes = writes.filter((write) => write.shape.verb === 'insert' || changesState(write));
 	const back = changes.at(-1);
 	const next = back && delayedJobsOf(back).find((one) => restarts(one, job));
 	if (back === undefined || next === undefined) return undefined;
@@ -65,18 +64,17 @@ function restartOf(job: Action, writes: readonly RecordedStatement[]): Restart |
 	return left && { left, job: next };
 }
 
-/** @param writes Those of the job's row before its own, in their order. */
+/** @param writes Those of the job's row between its enqueue and its own write, in their order. */
 function renewalOf(job: Action, writes: readonly RecordedStatement[]): Restart | undefined {
-	const start = writes.findLastIndex(({ transaction }) => transaction === job.transaction);
 	// `earlyTimers` checks a renewal that stores its deadline.
-	const later = start < 0 ? [] : writes.slice(start + 1).filter((write) => !setsTime(write));
+	const withoutDeadline = writes.filter((write) => !setsTime(write));
 	const isRenewal = (one: Action): boolean =>
 		RENEWS.test(one.run.address.split('/').at(-1) as string) &&
 		one.run.address !== job.target &&
 		// A renewal may also start a successor, whose timer is its own.
 		identifiersIn(job.input).every((id) => identifiersIn(one.input).includes(id)) &&
 		restarts(one, job);
-	const next = later.flatMap(delayedJobsOf).findLast(isRenewal);
+	const next = withoutDeadline.flatMap(delayedJobsOf).findLast(isRenewal);
 	return next && { job: next };
 }
 

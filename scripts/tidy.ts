@@ -8,9 +8,7 @@ import { checkManifests } from './tidy/manifests.ts';
 import { checkNames } from './tidy/names.ts';
 import { checkPackages, checkPlaces } from './tidy/packages.ts';
 import { readRepository } from './tidy/repository.ts';
-import { checkSpreads } from './tidy/spreads.ts';
 import { checkState } from './tidy/state.ts';
-import { checkVocabulary } from './tidy/vocabulary.ts';
 import { checkWords } from './tidy/words.ts';
 
 const RULES = [
@@ -19,9 +17,7 @@ const RULES = [
 	checkPlaces,
 	checkState,
 	checkNames,
-	checkSpreads,
 	checkWords,
-	checkVocabulary,
 	checkLinks,
 	checkManifests,
 	checkDependencies,

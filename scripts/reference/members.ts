@@ -15,7 +15,6 @@ interface Member {
  */
 export function membersOf(file: string, name: string): Member[] {
 	const text = readFileSync(file, 'utf8');
-	// External spelling: oxc calls the syntax tree `program`.
 	const { program: ast, comments } = parseSync(file, text);
 	const declared = ast.body.flatMap((statement) =>
 		statement.type === 'ExportNamedDeclaration' ? [statement.declaration] : [],

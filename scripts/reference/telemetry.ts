@@ -96,7 +96,6 @@ export function messages(root: string): string {
 				if (isLog && message && !ACTIVITIES.includes(message)) found.set(message, level);
 			},
 		});
-		// External spelling: oxc calls the syntax tree `program`.
 		if (/\b#?log\b/.test(text)) visitor.visit(parseSync(file, text).program);
 	}
 	return table(

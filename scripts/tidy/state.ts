@@ -41,7 +41,7 @@ export function checkState({ sources }: Repository): Finding[] {
 		.filter(({ path }) => SHARED.test(path) && !isTest(path))
 		.flatMap(({ path, text }) =>
 			parseSync(path, text)
-				.program.body.flatMap((statement) => stateIn(statement, text)) // External spelling
+				.program.body.flatMap((statement) => stateIn(statement, text))
 				.filter(({ name }) => !(`${path} ${name}` in ALLOWED))
 				.map(({ name, start }) => ({
 					path,
@@ -52,7 +52,6 @@ export function checkState({ sources }: Repository): Finding[] {
 		);
 }
 
-// External spelling: oxc calls the syntax tree `program`.
 type Statement = ReturnType<typeof parseSync>['program']['body'][number];
 
 /** Finds the declarations of a top-level statement that a process can change. */

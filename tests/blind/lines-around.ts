@@ -18,7 +18,7 @@ export function linesAround(
 	const lineAt = (place: number): number => source.slice(0, place).split('\n').length;
 	const isShort = (node: Node | undefined): node is Node =>
 		node !== undefined && lineAt(node.end) - lineAt(node.start) < LINES_MAX;
-	const statements = innermostBlock(parseSync('bug.ts', source).program, offset) ?? []; // External spelling
+	const statements = innermostBlock(parseSync('bug.ts', source).program, offset) ?? [];
 	const index = statements.findIndex(({ end }) => end > offset);
 	if (!isShort(statements[index])) return [lineAt(offset) - 2, lineAt(offset) + 2];
 	const near = statements.slice(Math.max(0, index - 1), index + 2).filter(isShort);

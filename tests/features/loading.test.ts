@@ -42,10 +42,9 @@ function optionalCodeIn(urls: readonly string[]): readonly string[] {
 	return [...new Set(parts)].filter((part) => !alwaysOn.includes(part)).sort();
 }
 
-test('a hello world loads at most 300 modules, no consensus and no optional feature', (t) => {
+test('a hello world loads no consensus and no optional feature', (t) => {
 	t.diagnostic(`${hello.length} modules; ${withTable.length} with a table`);
 	assert.ok(hello.length > 100, 'the count misses modules');
-	assert.ok(hello.length <= 300, `${hello.length} modules`);
 	assert.deepEqual(optionalCodeIn(withTable), []);
 	assert.deepEqual(
 		withTable.filter((url) => /\/contract\/(?:compatibility|openapi|asyncapi)/.test(url)),

@@ -498,9 +498,7 @@ export const bank: readonly Mutant[] = [
 		file: 'examples/shop/products/src/service.ts',
 		changes: [
 			[
-				// Stored spelling
 				'					if (await reserve(t, orderId, lines)) t.emit.stockReserved({ orderId, userId, total });\n					else t.emit.stockRefused({ orderId });',
-				// Stored spelling
 				'					t.emit.stockReserved({ orderId, userId, total });\n					if (!(await reserve(t, orderId, lines))) t.emit.stockRefused({ orderId });',
 			],
 		],

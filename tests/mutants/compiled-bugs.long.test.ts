@@ -21,7 +21,6 @@ class Checker {
 		this.#changed = { path, source };
 		using snapshot = this.#api.updateSnapshot({ openProjects: [config], fileChanges: { changed } });
 		const project = snapshot.getProject(config) ?? assert.fail(`${config} is not a project`);
-		// External spelling
 		return project.program.getSemanticDiagnostics(path).map(({ text }) => text);
 	}
 

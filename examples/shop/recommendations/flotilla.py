@@ -140,7 +140,6 @@ class Member:
     def proof(self, token, role, offered, server_nonce, client_nonce, ends):
         if self.mesh:
             return ""
-        # Wire spelling
         text = f"flotilla fabric {offered} {WIRE} {role} {server_nonce} {client_nonce}"
         if token.startswith("flotilla-loopback-"):
             text += "".join(" {} {}".format(*address) for address in ends)

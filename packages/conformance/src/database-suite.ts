@@ -282,7 +282,6 @@ function prepared(scenario: Register): void {
 	scenario('values of every type survive until a prepared transaction commits', async (world) => {
 		const { database } = world;
 		const script =
-			// External spelling: `text` is the SQL type of the column `a`.
 			'create table samples (a text primary key, b bytea, c boolean, d double precision, e jsonb)';
 		await database.exclusive((t) => t.script(script));
 		const bytes = Uint8Array.from([0, 1, 255]);

@@ -5,7 +5,7 @@ import { limits } from './limits.ts';
 /** Makes a change. Returns the reason if it has changed nothing, and rejects if nobody knows. */
 export type Change = () => Promise<string | undefined>;
 
-// Stored spelling of the outcome 'rejected'.
+// The log stores the outcome 'rejected' under this name.
 const storedRejected = 'refused';
 
 interface Intent extends Pick<AuditEntry, 'subject' | 'action' | 'target'> {

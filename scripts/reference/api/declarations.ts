@@ -67,7 +67,6 @@ export class PackageDeclarations {
 }
 
 export function readDeclarations(path: string, text: string): DeclarationFile {
-	// External spelling: oxc calls the syntax tree `program`.
 	const { program: ast, module, comments } = parseSync(path, text);
 	const declarations = new Map<string, Declaration>();
 	for (const statement of ast.body) {

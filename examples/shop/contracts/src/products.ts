@@ -121,7 +121,6 @@ export const Products = contract('products', {
 			data: z.object({ orderId: z.string(), userId: z.string(), total: Money }),
 			key: 'orderId',
 		},
-		// Stored spelling: the name of an event.
 		stockRefused: {
 			description: 'At least one line of an order is out of stock, so nothing was reserved.',
 			data: ByOrder,

@@ -7,7 +7,7 @@ import { settle } from './order.ts';
  * ```
  * orders.placed ─> products.stockReserved ─> payments.captured ─> orders.confirmed
  *              │                         └──> payments.declined ─> orders.rejected ─> products
- *              └─> products.stockRefused ────────────────────────> orders.rejected   (Stored spelling)
+ *              └─> products.stockRefused ────────────────────────> orders.rejected
  * orders.cancelled, at any moment before or after ───────────────> products, payments
  * ```
  *
@@ -16,7 +16,6 @@ import { settle } from './order.ts';
  */
 export const choreography: NonNullable<Handlers['on']> = {
 	products: {
-		// Stored spelling
 		stockRefused: ({ orderId }, { t }) => settle(t, orderId, 'outOfStock'),
 	},
 	payments: {

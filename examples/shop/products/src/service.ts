@@ -101,7 +101,7 @@ export const products = service(
 				placed: async ({ orderId, userId, lines, total, hasSaga }, { t }) => {
 					if (hasSaga) return;
 					if (await reserve(t, orderId, lines)) t.emit.stockReserved({ orderId, userId, total });
-					else t.emit.stockRefused({ orderId }); // Stored spelling
+					else t.emit.stockRefused({ orderId });
 				},
 				rejected: ({ orderId }, { t }) => release(t, orderId),
 				cancelled: ({ orderId }, { t }) => release(t, orderId),

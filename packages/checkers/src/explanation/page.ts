@@ -16,7 +16,7 @@ body { margin: 2rem; background: var(--paper); color: var(--ink); font: 16px/1.5
 h1 { font-size: 1.4rem; margin: 0 0 .5rem; }
 pre, svg text { font-family: ui-monospace, monospace; }
 pre { white-space: pre-wrap; overflow-wrap: anywhere; font-size: .9rem; }
-figure { margin: 1.5rem 0; } /* External spelling */
+figure { margin: 1.5rem 0; }
 figcaption { color: var(--soft); font-size: .9rem; }
 /* Begins at its right end, where things go wrong; the names of the rows stay in sight. */
 .timeline { display: flex; width: fit-content; max-width: 100%; overflow-x: auto; direction: rtl; }

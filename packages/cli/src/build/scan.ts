@@ -52,7 +52,7 @@ export function scan(file: string, code: string): Scan | undefined {
 		},
 		NewExpression: (node) => scanCall(node, source, found),
 		CallExpression: (node) => scanCall(node, source, found),
-	}).visit(parsed.program); // External spelling
+	}).visit(parsed.program);
 	return found;
 }
 

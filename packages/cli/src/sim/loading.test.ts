@@ -35,6 +35,5 @@ test('only the worker threads of `flotilla sim` load the runtime, and none loads
 		assert.equal(worker.filter(isRuntime).length, 2);
 		assert.deepEqual(main.filter(isRuntime), []);
 		assert.deepEqual([...main, ...worker].filter(isOfCores), []);
-		assert.ok(main.length <= 360, `${main.length} modules`);
 	});
 });

@@ -102,7 +102,6 @@ describe('flotilla verify', { concurrency: 4 }, () => {
 		const formats = `${histories}/formats`;
 		const cases: readonly (readonly [number, readonly string[]])[] = [
 			[0, [`${formats}/timed-out-write.log`, '--model', 'cas-register', '--format', 'jepsen-log']],
-			// Stored spelling: the name of a recorded history.
 			[1, [`${formats}/refused-cas.log`, '--model', 'cas-register']],
 			[1, [`${formats}/elle.edn`, '--model', 'list-append', '--format', 'edn']],
 			[0, [`${formats}/elle-json.json`, '--model', 'list-append', '--format', 'json']],

@@ -27,7 +27,6 @@ export function incompatibleStatement(sql: string, schema = 'public'): string | 
 
 /** The keywords of the patterns below that could be taken for the name of a column, or the reverse. */
 const KEYWORD =
-	// External spelling: SQL keywords.
 	/^(?:constraint|default|exclude|foreign|generated|if|inherits|not|null|on|only|primary|references|unique\w*|check\w*)$/;
 
 /** Returns one word in lower case for a quoted name, which differs from those of other names and from keywords. */
@@ -44,7 +43,6 @@ const newObject = new RegExp(
 );
 const newIndex = new RegExp(`^create index (?:if not exists )?(?:${name} )?on `);
 const newColumn = new RegExp(
-	// External spelling: SQL keywords.
 	`^add (?:column (?:if not exists )?|(?!constraint |unique|primary |foreign |check|exclude ))${name} `,
 );
 /** Changes of one table, which are harmless if the migration creates the table. */

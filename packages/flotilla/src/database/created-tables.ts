@@ -14,7 +14,6 @@ const ALTER = new RegExp(`^alter table (?:if exists )?(?:only )?${TABLE} (.*)$`)
 const DROP = /^drop table (?:if exists )?(.*?)(?: cascade| restrict)?$/;
 
 /** These words begin a constraint instead of a column. */
-// External spelling: SQL keywords.
 const NO_COLUMN = '(?!(?:constraint|unique|primary|foreign|check|exclude|like)\\b)';
 const COLUMN = new RegExp(`^${NO_COLUMN}([\\w$]+)`);
 const ADD_COLUMN = new RegExp(`^add (?:column )?(?:if not exists )?${NO_COLUMN}([\\w$]+)`);

@@ -40,7 +40,7 @@ export function dns(options: DnsOptions): Registry {
 		const message = `'port' of dns() is ${port}, but must be a whole number from 1 to 65535.`;
 		throw new FlotillaError('FLOTILLA_CONFIGURATION', message);
 	}
-	const resolver = new Resolver({ timeout: 2_000, tries: 2 }); // External spelling
+	const resolver = new Resolver({ timeout: 2_000, tries: 2 });
 	if (servers !== undefined) resolver.setServers(servers);
 	const known = new Map<string, readonly Endpoint[]>();
 	const listeners = new RegistryListeners();

@@ -30,7 +30,7 @@ export interface ProcessControl extends Process {
  * The diagnostics channel that announces the start of a main function. It notifies the importer of a
  * module that the module is an entry point, which may run until the process ends.
  */
-export const processChannel: string = 'flotilla.program'; // Wire spelling
+export const processChannel: string = 'flotilla.program';
 
 /** Marks this process as running a main function, and publishes on `processChannel`. Subscribers run before this returns. */
 export function announceScript(): void {

@@ -104,7 +104,7 @@ export function proofOf(
 		client,
 		...bound.flatMap((end) => [end?.host, end?.port]),
 	];
-	// Wire spelling: the prefix is an input of the proof.
+	// The prefix is an input of the proof.
 	return hex(crypto.hmac(key, `flotilla fabric ${words.join(' ')}`));
 }
 

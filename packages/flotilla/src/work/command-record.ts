@@ -14,7 +14,7 @@ import {
 	wasErased,
 } from './idempotency-store.ts';
 
-/** The outcome of a command that returned a result. Stored spelling. */
+/** The outcome of a command that returned a result. */
 export const succeeded = 'answer';
 
 /** The record of a result, which must match the contract. */

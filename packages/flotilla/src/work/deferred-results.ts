@@ -6,7 +6,7 @@ import { InFlight } from '../host/in-flight.ts';
 import type { IdempotencyRecord, RecordKey } from './idempotency-store.ts';
 import { workLimits } from './limits.ts';
 
-/** The outcome of a command whose result comes from a saga, until the saga ends. Stored spelling. */
+/** The outcome of a command whose result comes from a saga, until the saga ends. */
 export const resultDeferred = 'answered-later';
 
 /** The outcome of a command whose saga was compensated without a declared error. Its value is the reason. */

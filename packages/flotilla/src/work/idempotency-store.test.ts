@@ -16,7 +16,7 @@ import {
 import { workLimits } from './limits.ts';
 
 const key = { scope: 's', key: 'k' };
-const record = { inputDigest: 'd', outcome: 'answer', value: { a: [1, null, 'ü'] } }; // Stored spelling
+const record = { inputDigest: 'd', outcome: 'answer', value: { a: [1, null, 'ü'] } };
 
 async function openOnce(): Promise<AsyncDisposable & { readonly database: Database }> {
 	const directory = await mkdtemp(join(tmpdir(), 'flotilla-once-'));

@@ -86,7 +86,7 @@ export const wasErased = 'was-erased';
 export interface IdempotencyRecord {
 	/** A digest of the input, which detects a key that is reused for another input; empty for events. */
 	readonly inputDigest: string;
-	/** `seen` for events, `answer` or `signed-in` for commands, or the code of a declared error. Stored spelling. */
+	/** `seen` for events, `answer` or `signed-in` for commands, or the code of a declared error. */
 	readonly outcome: string;
 	/** The result, or the data of the error, in wire form. */
 	readonly value: unknown;
@@ -278,7 +278,7 @@ export async function eraseResults(session: SqlSession, keys: Sql): Promise<void
 	await session.query(
 		setBased(sql`
 		update flotilla_once
-		set outcome = ${wasErased /* Stored spelling */}, value = case when outcome = 'answer' then '"done"' else '"none"' end
+		set outcome = ${wasErased}, value = case when outcome = 'answer' then '"done"' else '"none"' end
 		where (scope, key) in (${keys}) and value not in ('', '{}') and outcome <> ${wasErased}`),
 	);
 }

@@ -93,7 +93,7 @@ test('work under a recorded key does not run, and its record comes back', async 
 	const { unit, context, texts } = await openUnit(opened);
 	const idempotency = {
 		key: { scope: 's', key: 'k' },
-		record: (value: string) => ({ inputDigest: 'd', outcome: 'answer', value }), // Stored spelling
+		record: (value: string) => ({ inputDigest: 'd', outcome: 'answer', value }),
 		expiresAtMs: Number.MAX_SAFE_INTEGER,
 	};
 	const write = (text: string) =>
@@ -102,7 +102,7 @@ test('work under a recorded key does not run, and its record comes back', async 
 			return text;
 		});
 	assert.deepEqual(await write('a'), { result: 'a' });
-	const recorded = { inputDigest: 'd', outcome: 'answer', value: 'a' }; // Stored spelling
+	const recorded = { inputDigest: 'd', outcome: 'answer', value: 'a' };
 	assert.deepEqual(await write('b'), { recorded });
 	assert.deepEqual(await texts(), ['a']);
 });

@@ -29,15 +29,14 @@ export class CallCounts {
 
 /** A count in a report. The wire keeps the first names of the decisions. */
 interface WireCallCount extends Pick<CallCount, 'from' | 'to' | 'allowed'> {
-	readonly refused: number; // Wire spelling
-	readonly wouldRefuse: number; // Wire spelling
+	readonly refused: number;
+	readonly wouldRefuse: number;
 }
 
 export function toWireCount({ denied, wouldDeny, ...rest }: CallCount): WireCallCount {
-	return { ...rest, refused: denied, wouldRefuse: wouldDeny }; // Wire spelling
+	return { ...rest, refused: denied, wouldRefuse: wouldDeny };
 }
 
-// Wire spelling
 export function fromWireCount({ refused, wouldRefuse, ...rest }: WireCallCount): CallCount {
-	return { ...rest, denied: refused, wouldDeny: wouldRefuse }; // Wire spelling
+	return { ...rest, denied: refused, wouldDeny: wouldRefuse };
 }

@@ -24,7 +24,7 @@ const Instance = z.object({
 
 const Snapshot = z.object({
 	revision: Count,
-	// Wire spelling: control planes of earlier releases send `external` as `foreign`. Processes do not use it.
+	// Control planes of earlier releases send `external` as `foreign`. Processes do not use it.
 	policy: Policy.omit({ external: true }).extend({ foreign: z.array(ServiceName).exactOptional() }),
 	authorities: z.array(certificate),
 	instances: z.array(Instance),
@@ -34,8 +34,8 @@ const Calls = z.object({
 	from: ServiceName,
 	to: ServiceName,
 	allowed: Count,
-	refused: Count, // Wire spelling
-	wouldRefuse: Count, // Wire spelling
+	refused: Count,
+	wouldRefuse: Count,
 });
 
 const Report = z.object({

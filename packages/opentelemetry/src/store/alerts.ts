@@ -69,7 +69,6 @@ export function reviewAlerts(search: Search, misses: ReadonlyMap<number, string>
 		const verdict = evaluate(slots, slo.share, nowMs);
 		const id = open.get(key);
 		if (id !== undefined && verdict.is === 'met') {
-			// Stored spelling
 			tables.run('update alerts set untilMs = ?, isTold = 0 where id = ?', nowMs, id);
 		}
 		if (id !== undefined || verdict.is !== 'missed') continue;
@@ -109,7 +108,6 @@ export function reviewAlerts(search: Search, misses: ReadonlyMap<number, string>
  */
 export async function postAlerts(tables: Tables, webhook: string, nowMs: number): Promise<void> {
 	const sql =
-		// Stored spelling
 		'select * from alerts where not isTold and (untilMs is null or untilMs > ?) order by id limit 20';
 	for (const row of tables.all<AlertRow>(sql, nowMs - limits.keepFineMs)) {
 		const response = await fetch(webhook, {
@@ -124,7 +122,6 @@ export async function postAlerts(tables: Tables, webhook: string, nowMs: number)
 		});
 		await response.body?.cancel();
 		if (!response.ok) throw new Error(`status ${response.status}`);
-		// Stored spelling
 		tables.run('update alerts set isTold = 1 where id = ? and untilMs is ?', row.id, row.untilMs);
 	}
 }

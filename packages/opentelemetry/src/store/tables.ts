@@ -47,7 +47,7 @@ create index processes_by_time on processes (lastMs);
 create table marks (id text primary key, kind text, text text, fromMs real, toMs real);
 create index marks_by_time on marks (toMs);
 create table alerts (id integer primary key autoincrement, objective text, sinceMs integer, untilMs integer,
-	isTold integer, alert text); -- Stored spelling
+	isTold integer, alert text);
 pragma user_version = ${format};`;
 
 /** The database of a store. */

@@ -137,7 +137,6 @@ export class Coverage {
 		this.#add('step', name, 1);
 		// The platform adds the compensation of a child saga, so the app need not reach it.
 		if (String(step).startsWith('child ') && !this.#items.has(`compensation ${name}`)) return;
-		// Stored spelling
 		if (Number(isCompensable) === 1 || state === 'undone')
 			this.#add('compensation', name, Number(state === 'undone'));
 	}

@@ -37,7 +37,7 @@ export type DiskFault = keyof typeof faults;
 const slowMsMax = 5_000;
 const slowSalt = hashOf('slow disk');
 const jitterSalt = hashOf('jitter of a disk');
-const deathSalt = hashOf('under way at death'); // Stored spelling: saved seeds depend on it.
+const deathSalt = hashOf('under way at death'); // Saved seeds depend on this text.
 
 /** The pending operations of a disk, and the faults that strike them. */
 export class Operations {

@@ -44,7 +44,7 @@ test('a command that fails changes nothing', () => {
 		['threw', 1, () => 7],
 		['threw', new Map(), () => ''],
 		['state-too-large', 'x'.repeat(1_048_576), () => ''],
-		['answer-too-large', 1, () => 'x'.repeat(16_384)], // Wire spelling
+		['answer-too-large', 1, () => 'x'.repeat(16_384)],
 	] as const) {
 		const { executor, call } = executorOf((state) => Object.assign(state, { value }) && result());
 		const before = executor.save();

@@ -27,7 +27,6 @@ export type Outcome =
 	| { readonly error: string; readonly data: unknown }
 	| { readonly failure: Failure };
 
-// Wire spelling
 export type Failure = 'invalid' | 'threw' | 'key-reused' | 'state-too-large' | 'answer-too-large';
 
 type Recorded = readonly [id: string, inputDigest: string, outcome: string, sizeBytes: number];
@@ -90,7 +89,6 @@ export class Executor implements DeterministicMachine {
 			const state = JSON.parse(this.#state, withoutPrototype);
 			const outcome = this.#handle(operation, { state, input: checked.value, member });
 			const result = JSON.stringify(outcome);
-			// Wire spelling
 			if (utf8(result).length > byzantineLimits.responseBytes) return failure('answer-too-large');
 			if (operation.kind === 'query' || 'error' in outcome) return result;
 			const copy = copyJson(state);

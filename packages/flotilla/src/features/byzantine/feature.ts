@@ -20,7 +20,6 @@ const failures: Readonly<Record<Failure, readonly [ErrorCode, string]>> = {
 		'FLOTILLA_HANDLER_FAILED',
 		`would make the state exceed ${byzantineLimits.stateBytes} bytes`,
 	],
-	// Wire spelling
 	'answer-too-large': [
 		'FLOTILLA_OUTPUT_INVALID',
 		`has a result of more than ${byzantineLimits.responseBytes} bytes`,

@@ -75,7 +75,6 @@ export function failedJobs(queues: ReadonlyMap<string, AdministeredQueue>): Fail
 
 const columns = sql`id, operation, state, ordering_key, due_ms, attempts, error, sent_at_ms, started_ms, progress`;
 
-// Stored spelling
 const isFailing = sql`(attempts > 0 or state in ('parked', 'refused'))`;
 
 function matches(filter: JobFilter, now: Sql): Sql {
@@ -162,7 +161,7 @@ function described(row: SqlRow): JobSummary {
 		id: String(row.id),
 		command: String(row.operation),
 		state: row.shown as JobSummary['state'],
-		isRejected: row.state === 'refused', // Stored spelling
+		isRejected: row.state === 'refused',
 		key: row.ordering_key === null ? undefined : String(row.ordering_key),
 		dueAtMs: Number(row.due_ms) || Number(row.sent_at_ms),
 		attempts: Number(row.attempts),

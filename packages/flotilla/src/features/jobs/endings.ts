@@ -16,7 +16,7 @@ export interface Ending {
 	readonly schedule: Schedule | undefined;
 }
 
-/** The values of `flotilla_jobs.state` after a call. Stored spelling; users never see them. */
+/** The values of `flotilla_jobs.state` after a call. Users never see them. */
 const storedStates = { retrying: 'waiting', failed: 'parked', rejected: 'refused' } as const;
 
 const unclaimed = sql`worker = null, started_ms = null, check_ms = null, place = null, takeovers = 0`;

@@ -16,7 +16,7 @@ import { keyOfRun } from './schedule.ts';
 const rowsAtOnce = 100;
 
 /** The state of a rejected job, as an SQL literal. */
-export const storedRejected: Sql = sql`'refused'`; // Stored spelling
+export const storedRejected: Sql = sql`'refused'`;
 
 /** A new job with its place in line, if it is due, and the worker that claims it, if there is one. */
 export type PlacedJob = NewJob & { readonly place?: number; readonly worker?: string };

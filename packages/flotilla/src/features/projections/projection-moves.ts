@@ -2,7 +2,6 @@ import type { Clock } from '../../host/clock.ts';
 import type { Database } from '../../host/database.ts';
 import { ChangeSignal, type Watcher } from '../events/change-signal.ts';
 
-// Wire spelling
 const messages = { moved: 'view moved', awaited: 'view awaited' } as const;
 
 /**

@@ -21,7 +21,7 @@ import { Projector } from './projector.ts';
 import type { ProjectionRuntime, Source } from './runtime.ts';
 
 /** Notifies the other instances that an operator has changed the generations. */
-const reloadMessage = 'view rebuilds'; // Wire spelling
+const reloadMessage = 'view rebuilds';
 
 /** The projections of one service in this process. */
 export class ServiceProjections {

@@ -91,7 +91,7 @@ test('a subscription to many earlier events begins, ends and expires, and its re
 
 test('a person with many recorded results is erased, also in a group behind another transaction', async () => {
 	const [a, b] = await copies();
-	const outcome = 'answer'; // Stored spelling.
+	const outcome = 'answer';
 	await write(
 		a,
 		sql`insert into flotilla_once (scope, key, input_digest, outcome, value, expires_at_ms)

@@ -16,6 +16,6 @@ test('a compensation keeps the idempotency keys of earlier releases', () => {
 test('stored states get their public names', () => {
 	assert.equal(sagaStateOf('undoing'), 'compensating');
 	assert.equal(sagaStateOf('blocked'), 'failed');
-	assert.equal(stepStateOf('refused'), 'rejected'); // Stored spelling
+	assert.equal(stepStateOf('refused'), 'rejected');
 	assert.equal(stepStateOf('undone'), 'compensated');
 });

@@ -13,12 +13,12 @@ const COMPENSATION_PREFIX = 'flotilla:undo ';
 const spellings: readonly (readonly [state: SagaState | StepState, stored: string])[] = [
 	['compensating', 'undoing'],
 	['failed', 'blocked'],
-	['rejected', 'refused'], // Stored spelling
+	['rejected', 'refused'],
 	['compensated', 'undone'],
 ];
 
 /** The value of `flotilla_sagas.outcome` for a saga that has completed. */
-export const completedOutcome = 'answered'; // Stored spelling
+export const completedOutcome = 'answered';
 
 /** The value of `flotilla_sagas.state` or `flotilla_saga_steps.state`. */
 export function storedState(state: SagaState | StepState): string {

@@ -4,6 +4,6 @@ import { heldOutBugs } from './held-out-bugs.ts';
 import { planted } from './hunt.ts';
 import { laterBugs } from './later-bugs.ts';
 
-test('every bug of the blind test fits its app', () => {
+test('every model-written bug fits its app', () => {
 	for (const bug of [...bugs, ...laterBugs, ...heldOutBugs]) planted(bug);
 });

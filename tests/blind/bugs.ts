@@ -1,4 +1,4 @@
-/** A typical mistake in one of the apps beside this file, as a replacement in its source text. */
+/** A model-written mistake in one of the apps beside this file, as a replacement in its source text. */
 export interface Bug {
 	readonly name: string;
 	/** The directory of the app. */

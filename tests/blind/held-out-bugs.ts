@@ -1,7 +1,7 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: the strings are source text
 import type { Bug } from './bugs.ts';
 
-/** Their author had not seen the simulator's checks, and no check was written with them in view before their first attempt. */
+/** Model-written without sight of the simulator's checks. No check was written with them in view before their first attempt. */
 export const heldOutBugs: readonly Bug[] = [
 	{
 		name: 'airline-seat-chosen-early',

@@ -1,7 +1,7 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: the strings are source text
 import type { Bug } from './bugs.ts';
 
-/** Written down by a reviewer who had seen neither the generator nor the bugs of bugs.ts. */
+/** Model-written without sight of the generator or the bugs of bugs.ts. */
 export const laterBugs: readonly Bug[] = [
 	{
 		name: 'overlap-checked-before-tx',

@@ -1,6 +1,6 @@
 import type { Mutant } from './mutant.ts';
 
-/** Bugs that were written without knowledge of the bank and the tests. */
+/** Bugs that a language model wrote without knowledge of the bank and the tests. */
 export const blindBugs: readonly Mutant[] = [
 	{
 		name: 'a cancelled checkout is not compensated',

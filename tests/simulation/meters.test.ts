@@ -1,5 +1,5 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: these strings are source code
-// The checks that need no author, beside code that once switched them off or made them fail.
+// The built-in checks, beside code that once switched them off or made them fail.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type SimulateOptions, simulate } from '@flotilla/simulator';

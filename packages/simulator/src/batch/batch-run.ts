@@ -393,7 +393,7 @@ function isOfAnotherModule({ simulation, module }: SavedRegression, file: string
 	return own !== file && existsSync(own);
 }
 
-/** Later failures often follow from the first. Those of the checks that need no author name its cause instead. */
+/** Later failures often follow from the first. Those of the built-in checks name its cause instead. */
 function independentOf(failures: readonly Failure[]): readonly Failure[] {
 	return failures.filter(({ kind }, index) => index === 0 || kind === 'always');
 }

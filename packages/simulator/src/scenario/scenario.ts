@@ -37,7 +37,7 @@ export interface World extends AdminConnection {
 
 	/**
 	 * Generates concurrent calls from the contracts of the app, lets time pass, ends the faults, and waits until all work
-	 * has drained. It applies the checks that need no author. Add invariants, doubles and data before it: it reuses the ids
+	 * has drained. It applies the built-in checks. Add invariants, doubles and data before it: it reuses the ids
 	 * of earlier calls.
 	 *
 	 * @throws {TypeError} An option is invalid, or names an unknown operation.

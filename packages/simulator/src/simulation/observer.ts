@@ -98,7 +98,7 @@ export class Observer {
 		for (const service of this.#parts.app.services) this.recording.traits.add(service);
 	}
 
-	/** Switches on the checks that need no author. */
+	/** Switches on the built-in checks. */
 	startChecks(log: CallLog): void {
 		this.#logs.push(log);
 		this.#startRecording();

@@ -26,6 +26,7 @@ export const LAYERS: Readonly<Record<string, readonly string[]>> = {
 		'context',
 		'telemetry',
 		'contract',
+		'sql',
 		'database',
 		'node',
 		'transport',

@@ -140,6 +140,12 @@ export { makeDataDirectory } from './run/data-directory.ts';
 // The token of a fleet, for the tools of operators.
 export { withToken } from './run/fleet-token.ts';
 export { resolveLimits, resolveLimitTable, shutdownTimeoutMs } from './run/resolve-limits.ts';
+// The one reader of SQL text.
+export { describe, descriptionOf, textOf } from './sql/describe.ts';
+export type { Description } from './sql/description.ts';
+export { codeOf, type Token, tokenize } from './sql/lexer.ts';
+export { type ScriptStatement, splitScript } from './sql/script.ts';
+export { afterPhrase, beginsWith, hasPhrase, isSyntax, nameOf } from './sql/tokens.ts';
 // For exporters of telemetry.
 export { bucketBoundsSeconds } from './telemetry/histogram.ts';
 export { bareMessage } from './transport/error-body.ts';

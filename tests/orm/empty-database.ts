@@ -17,6 +17,8 @@ export async function emptyDatabase(): Promise<EmptyDatabase> {
 	const name = `test_${randomBytes(4).toString('hex')}`;
 	const owner = await connect(server);
 	await owner.query(`create database ${name}`);
+	// Far from UTC, with half hours and a summer time.
+	await owner.query(`alter database ${name} set timezone = 'America/St_Johns'`);
 	const url = Object.assign(new URL(server), { pathname: name }).href;
 	const outside = await connect(url);
 	return {

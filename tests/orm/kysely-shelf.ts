@@ -86,6 +86,7 @@ async function inSavepoint<T>(client: Kysely<Tables>, work: Work<T>): Promise<T>
 }
 
 export const library: Library = {
+	isControlled: true,
 	shelf: (t) => shelfOf(db(t)),
 	isDuplicate: (error) =>
 		isDriverError(error) && ['23505', 'FLOTILLA_DATABASE_CONSTRAINT'].includes(error.code),

@@ -1,8 +1,10 @@
 import assert from 'node:assert/strict';
 import type { TestContext } from 'node:test';
+import { inspect } from 'node:util';
 import { type ErrorCode, isDeclaredError, isFlotillaError } from 'flotilla';
 import { adminClient, ProjectionsAdmin } from 'flotilla/admin';
 import { z } from 'zod';
+import { checkBeside, checkInside, type Nest } from './beside-nested.ts';
 import { type RunningBookshop, until } from './running-bookshop.ts';
 import type { Library, Shelf } from './shelf.ts';
 
@@ -16,6 +18,11 @@ const causedBy = (code: ErrorCode) => (error: Error) => isFlotillaError(error.ca
 
 const namesOf = (shop: RunningBookshop, { shelf }: Library, ids: readonly string[]) =>
 	shop.read((t) => Promise.all(ids.map((id) => shelf(t).nameOf(id))));
+
+const nestOf =
+	({ shelf }: Library): Nest =>
+	(t, work) =>
+		shelf(t).transaction((inner) => work((id) => inner.addAuthor(id, '')));
 
 const behaviours: Readonly<Record<string, Behaviour>> = {
 	'a join keeps columns with equal names apart': async (shop, { shelf }) => {
@@ -188,6 +195,37 @@ const behaviours: Readonly<Record<string, Behaviour>> = {
 						assert.rejects(async () => await first.addAuthor('beside', 'Ada'), isRejected),
 					),
 				),
+		);
+	},
+
+	'other work beside a nested transaction is kept or rejected': (shop, library) =>
+		checkBeside(shop, library, nestOf(library)),
+
+	'work of `t` inside a nested transaction shares its fate': async (shop, library) => {
+		if (!library.isControlled) await checkInside(shop, library, nestOf(library));
+	},
+
+	'a write of the first level is not lost in a rollback of the second': async (shop, library) => {
+		const running = shop.tx((t) =>
+			library.shelf(t).transaction(async (first) => {
+				const [begun, written] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+				const second = first.transaction(async (inner) => {
+					// In one tick with the other write, because Prisma then sends them together.
+					await Promise.all([
+						inner.addAuthor('level 2', ''),
+						Promise.resolve().then(begun.resolve),
+					]);
+					await written.promise;
+					throw failure;
+				});
+				const writing = begun.promise
+					.then(() => first.addAuthor('level 1', ''))
+					.finally(written.resolve);
+				await Promise.all([assert.rejects(second, failure), writing]);
+			}),
+		);
+		await assert.rejects(running, (error) =>
+			/work beside it|transaction was open/.test(inspect(error, { depth: 5 })),
 		);
 	},
 

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 
-/** The directory with Prisma and Knex, which take 300 MB, and are installed on demand. */
+/** The directory with Prisma, Knex and Drizzle 1.0, which take 300 MB, and are installed on demand. */
 export const peers: URL = new URL('./peers/', import.meta.url);
 
 const prisma = fileURLToPath(new URL('node_modules/prisma/build/index.js', peers));

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { pgClient } from '@flotilla/orm/pg';
+import { checkBeside } from './beside-nested.ts';
 import { library as drizzle } from './drizzle-shelf.ts';
 import { emptyDatabase, noPostgres as skip } from './empty-database.ts';
 import { runBookshop } from './running-bookshop.ts';
@@ -58,6 +59,28 @@ test('the client for pg responds as pg does', { skip }, async () => {
 			{ code, constraint, detail, message },
 		),
 	);
+});
+
+test('work beside `begin` and `rollback` of the client for pg is kept or rejected', {
+	skip,
+}, async () => {
+	await using database = await emptyDatabase();
+	await using shop = await runBookshop(drizzle, database.url);
+	for (const connects of [true, false]) {
+		await checkBeside(shop, drizzle, async (t, work) => {
+			const client = connects ? await pgClient(t).connect() : pgClient(t);
+			await client.query('begin');
+			try {
+				await work((id) => client.query(`insert into authors values ($1, '')`, [id]));
+				await client.query('commit');
+			} catch (error) {
+				await client.query('rollback');
+				throw error;
+			} finally {
+				client.release();
+			}
+		});
+	}
 });
 
 interface Result {

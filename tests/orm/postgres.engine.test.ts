@@ -24,7 +24,7 @@ describe('on PostgreSQL', { skip: noPostgres, concurrency: true }, () => {
 
 	test('Prisma, and Knex', { skip: noPeers }, async (t) => {
 		await generatePrismaClient(peers);
-		const names = ['prisma-shelf', 'prisma-behaviours', 'knex-behaviours'];
+		const names = ['prisma-shelf', 'prisma-behaviours', 'prisma-times', 'knex-behaviours'];
 		await check(
 			t,
 			names.map((name) => new URL(`${name}.mjs`, peers).href),

@@ -31,6 +31,8 @@ export interface Shelf {
 export interface Library {
 	/** Whether each level of nested transactions passes a new client, instead of setting a savepoint on the same one. */
 	readonly hasClientForEachLevel?: true;
+	/** Whether the library does not see the function of `transaction`, but only a start and an end. */
+	readonly isControlled?: true;
 	shelf(t: Handle): Shelf;
 	/** Recognizes the violation of a primary key, as users of the library do. */
 	isDuplicate(error: unknown): boolean;
@@ -41,7 +43,11 @@ export const tables = {
 		create table authors (id text primary key, name text not null, sold int not null default 0, heard int not null default 0);
 		create table books (
 			id text primary key, name text not null, author_id text not null references authors, price numeric(38, 18) not null,
-			written_in text not null default pg_backend_pid() || now()::text);`,
+			written_in text not null default pg_backend_pid() || now()::text);
+		create table moments (
+			id text primary key, instant timestamptz(3), local timestamp(3), day date, time time(3), zoned timetz(3),
+			instants timestamptz(3)[], locals timestamp(3)[], days date[], created timestamp(3), updated timestamptz(3),
+			stamped timestamptz(3) default clock_timestamp());`,
 	// SQLite has no exact decimals.
 	sqlite: `
 		create table authors (id text primary key, name text not null, sold int not null default 0, heard int not null default 0);

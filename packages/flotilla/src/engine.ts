@@ -10,8 +10,11 @@ export { describeFrames } from './call/describe-frames.ts';
 // Databases.
 export { currentContext } from './context/current.ts';
 export { blockingMarks } from './database/blocking-marks.ts';
+// For query libraries, whose transactions are savepoints.
+export { Branch, type BranchPath, currentBranches, runNested } from './database/branch.ts';
 export { exactNumber, isSameDecimal } from './database/exact-numbers.ts';
 export { rejectReservedVerb } from './database/portable-statement.ts';
+export { dateOf, textOfDate } from './database/postgres-times.ts';
 // The client of every database server.
 export {
 	connectionShortage,

@@ -25,8 +25,6 @@ export class Connection {
 			// The handle checks the values.
 			return await this.#t.query(text, values as never);
 		} catch (error) {
-			// Drizzle does not release a connection whose transaction has not begun.
-			if (/^begin\b/i.test(text)) this.release();
 			if (!isFlotillaError(error)) throw error;
 			const failure = new DriverError(error);
 			this.#onFailure?.(failure);

@@ -8,6 +8,7 @@ import { Kysely, type KyselyConfig } from 'kysely';
 import { type Binding, binding } from './binding.ts';
 import { Connection } from './connection.ts';
 import { skippingLazyResults } from './kysely/lazy-counts.ts';
+import { withBranches } from './kysely/nesting.ts';
 import { postgresDialect } from './kysely/postgres.ts';
 import { sqliteDialect } from './kysely/sqlite.ts';
 
@@ -31,6 +32,6 @@ export function bindKysely<Database>(options: KyselyOptions = {}): Binding<Kysel
 	const plugins = options.plugins?.map(skippingLazyResults) ?? [];
 	return binding((t) => {
 		const dialect = dialects[t.dialect](new Connection(t));
-		return new Kysely<Database>({ ...options, plugins, dialect });
+		return withBranches(new Kysely<Database>({ ...options, plugins, dialect }));
 	});
 }

@@ -4,7 +4,8 @@
  * @module
  */
 
-import { type Binding, binding, checkDialect } from './binding.ts';
+import { Branch } from 'flotilla/engine';
+import { type Binding, binding, checkDialect, type Handle } from './binding.ts';
 import { Connection } from './connection.ts';
 import { PgPool } from './pg/pool.ts';
 
@@ -21,5 +22,8 @@ export type { PgQueryConfig, PgResult } from './pg/result.ts';
  */
 export const pgClient: Binding<PgPool> = binding((t) => {
 	checkDialect(t, 'postgres', 'pg');
-	return new PgPool(new Connection(t));
+	// A transaction from `begin` to `commit` has no function, so only the statements of this client are known to belong to it.
+	const branch = new Branch();
+	const query: Handle['query'] = (text, values) => branch.run(() => t.query(text, values));
+	return new PgPool(new Connection({ dialect: t.dialect, query }));
 });

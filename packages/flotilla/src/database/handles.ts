@@ -1,23 +1,44 @@
-import type { Dialect, SqlSession } from '../host/database.ts';
+import type { Dialect, SqlResult, SqlSession, SqlStatement } from '../host/database.ts';
 import type { Limits } from '../limits.ts';
 import { pagesOf } from './pages.ts';
 import { PostgresSession } from './postgres-session.ts';
 import { rawQuery } from './raw-query.ts';
 import { RawStatements } from './raw-statements.ts';
 import { readingTags, runTag } from './reading.ts';
-import { type SavepointParticipant, Savepoints } from './savepoints.ts';
+import { type Nesting, type SavepointParticipant, Savepoints } from './savepoints.ts';
 import type { Reader, Writer } from './session.ts';
 import { type SqlParameter, sqlOf } from './sql.ts';
 
 /** The handle of one run of a transaction. */
 export interface OpenWriter {
 	readonly t: Writer;
+	readonly nesting: Nesting;
 	/**
 	 * Called when the handler has returned, before the platform writes.
 	 *
-	 * @throws {FlotillaError} `FLOTILLA_TX_NESTED`: a nested transaction is still open.
+	 * @throws {FlotillaError} `FLOTILLA_TX_NESTED`: a nested transaction is still open, or has undone work beside it.
 	 */
 	end(): void;
+}
+
+/** The session of a handler, whose statements count as work for its savepoints. */
+class WriterSession implements SqlSession, Nesting {
+	/** Most transactions have none. */
+	savepoints: Savepoints | undefined;
+	readonly #session: SqlSession;
+
+	constructor(session: SqlSession) {
+		this.#session = session;
+	}
+
+	noteWork(): void {
+		this.savepoints?.noteWork();
+	}
+
+	query(statement: SqlStatement): Promise<SqlResult> {
+		this.noteWork();
+		return this.#session.query(statement);
+	}
 }
 
 /** Makes the handles `t` of one database, without the members of features. */
@@ -44,18 +65,18 @@ export class Handles {
 	/** @param participants May still grow until the handler starts. */
 	writer(given: SqlSession, participants: readonly SavepointParticipant[] = []): OpenWriter {
 		const postgres = this.#dialect === 'postgres' ? new PostgresSession(given, true) : undefined;
-		const session = postgres ?? given;
-		let opened: Savepoints | undefined;
-		const savepoints = (): Savepoints => (opened ??= new Savepoints(given, participants));
+		const session = new WriterSession(postgres ?? given);
+		const savepoints = (): Savepoints =>
+			(session.savepoints ??= new Savepoints(given, participants));
 		const t: Writer = Object.assign(this.#reader(session, savepoints), {
 			run: runTag(session),
 			savepoint: <T>(work: () => Promise<T> | T) => savepoints().run(work),
 		});
 		const end = (): void => {
-			opened?.checkEnded();
+			session.savepoints?.checkEnded();
 			postgres?.restore();
 		};
-		return { t, end };
+		return { t, nesting: session, end };
 	}
 
 	#reader(session: SqlSession, savepoints: (() => Savepoints) | undefined): Reader {

@@ -67,7 +67,7 @@ export interface Writer extends Reader {
 	/**
 	 * Runs `work` as a nested transaction. If it throws, its writes, events, jobs and sagas are undone, and the caller may
 	 * catch the error and continue, also after a rejected statement. A lost conflict still repeats the whole transaction.
-	 * Await it before you use `t` for anything else.
+	 * If its rollback also undoes work from outside `work`, the whole transaction fails with `FLOTILLA_TX_NESTED`.
 	 */
 	savepoint<T>(work: () => Promise<T> | T): Promise<T>;
 }

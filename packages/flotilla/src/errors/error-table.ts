@@ -203,7 +203,7 @@ export const errorTable = {
 			'To finish this work although another branch of `Promise.all` fails, use `Promise.allSettled`. Start timers in `start`, not in a handler.',
 	},
 	FLOTILLA_TX_NESTED: {
-		when: '`tx` or `read` was called inside a transaction, or nested transactions overlap.',
+		when: '`tx` or `read` was called inside a transaction, nested transactions overlap, or the rollback of one has undone work beside it.',
 		effect: 'none',
 		status: 500,
 		remedy: 'Pass `t` along instead of opening another transaction. Await each nested one.',

@@ -71,9 +71,12 @@ export function transactionMembers(
 	const report = (error: unknown): void =>
 		log.error("an 'afterCommit' callback of a feature failed", { error: stringOf(error) });
 	return {
-		begin(_context, _session, t) {
+		begin(_context, _session, t, nesting) {
 			const callbacks: (() => unknown)[] = [];
-			const afterCommit = (callback: () => unknown): void => void callbacks.push(callback);
+			const afterCommit = (callback: () => unknown): void => {
+				nesting.noteWork();
+				callbacks.push(callback);
+			};
 			return {
 				members: feature.transactionOf?.(service, { ...t, afterCommit }) ?? {},
 				savepoint() {

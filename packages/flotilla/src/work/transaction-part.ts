@@ -1,5 +1,5 @@
 import type { Context } from '../context/context.ts';
-import type { SavepointParticipant } from '../database/savepoints.ts';
+import type { Nesting, SavepointParticipant } from '../database/savepoints.ts';
 import type { Writer } from '../database/session.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import type { SqlSession } from '../host/database.ts';
@@ -12,7 +12,7 @@ export interface TransactionPart {
 	 *
 	 * @param t Its handle, without the members of features yet.
 	 */
-	begin(context: Context, session: SqlSession, t: Writer): TransactionRun;
+	begin(context: Context, session: SqlSession, t: Writer, nesting: Nesting): TransactionRun;
 	/** The members that it adds to the handle `t` of a snapshot. */
 	read?(context: Context, session: SqlSession): object | undefined;
 }

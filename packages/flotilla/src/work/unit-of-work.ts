@@ -235,8 +235,8 @@ export class UnitOfWork {
 			if (!isFirst) return { outcome: { recorded: once.record }, parts: [] };
 		}
 		const parts: TransactionRun[] = [];
-		const { t, end } = this.handles.writer(session, parts);
-		for (const feature of this.#features) parts.push(feature.begin(context, session, t));
+		const { t, nesting, end } = this.handles.writer(session, parts);
+		for (const feature of this.#features) parts.push(feature.begin(context, session, t, nesting));
 		this.#addMembers(t, parts);
 		const result = await runInContext(transactionContext(context), work, t, undefined);
 		end();

@@ -1,27 +1,14 @@
-import {
-	createTableRelationsHelpers,
-	DefaultLogger,
-	type DrizzleConfig,
-	extractTablesRelationalConfig,
-	is,
-	type Logger,
-	NoopLogger,
-	type RelationalSchemaConfig,
-	Table,
-	type TablesRelationalConfig,
-} from 'drizzle-orm';
+import { type DrizzleConfig, is, Table } from 'drizzle-orm';
+import type { drizzle } from 'drizzle-orm/node-postgres';
 
-/** The options of Drizzle, without `cache`: a transaction may await only its own statements. */
-export type DrizzleOptions<Schema extends Record<string, unknown>> = Omit<
-	DrizzleConfig<Schema>,
-	'cache'
->;
+/** The type argument of a client: a `schema` in Drizzle 0.45, and `relations` in 1.0. */
+export type DrizzleTables =
+	NonNullable<Parameters<typeof drizzle.mock>[0]> extends DrizzleConfig<infer Tables>
+		? Tables
+		: never;
 
-/** The parts of a client that all transactions share. */
-export interface SharedParts {
-	readonly relations: RelationalSchemaConfig<TablesRelationalConfig> | undefined;
-	readonly logger: Logger;
-}
+/** The options of the installed Drizzle, without `cache`: a transaction may await only its own statements. */
+export type DrizzleOptions<Tables extends DrizzleTables> = Omit<DrizzleConfig<Tables>, 'cache'>;
 
 /** The tables that an entry point takes, and the entry point for others. */
 export interface TableKind {
@@ -29,34 +16,24 @@ export interface TableKind {
 	readonly remedy: string;
 }
 
+/** The options that name tables, in either version. */
+interface TableOptions {
+	readonly schema?: Readonly<Record<string, unknown>>;
+	readonly relations?: Readonly<Record<string, { readonly table: unknown }>>;
+}
+
 /** @throws {TypeError} The options have a cache, or a table of another dialect. */
-export function sharedParts(
-	options: DrizzleOptions<Record<string, unknown>>,
-	{ isOwn, remedy }: TableKind,
-): SharedParts {
+export function checkOptions(options: object, { isOwn, remedy }: TableKind): void {
 	if ('cache' in options) {
 		throw new TypeError(
 			"Drizzle's cache cannot be used: a transaction may await only its own statements. Remove the option.",
 		);
 	}
-	const { schema, logger = false } = options;
-	for (const [name, table] of Object.entries(schema ?? {})) {
+	const { schema = {}, relations = {} }: TableOptions = options;
+	const related = Object.entries(relations).map(([name, { table }]) => [name, table] as const);
+	for (const [name, table] of [...Object.entries(schema), ...related]) {
 		if (is(table, Table) && !isOwn(table)) {
 			throw new TypeError(`The table '${name}' is of another dialect. ${remedy}`);
 		}
 	}
-	return { relations: schema && relationsOf(schema), logger: loggerOf(logger) };
-}
-
-function relationsOf(fullSchema: Record<string, unknown>): SharedParts['relations'] {
-	const { tables, tableNamesMap } = extractTablesRelationalConfig(
-		fullSchema,
-		createTableRelationsHelpers,
-	);
-	return { fullSchema, schema: tables, tableNamesMap };
-}
-
-function loggerOf(logger: Logger | boolean): Logger {
-	if (typeof logger !== 'boolean') return logger;
-	return logger ? new DefaultLogger() : new NoopLogger();
 }

@@ -6,6 +6,7 @@ import {
 	type TransactionSettings,
 } from 'kysely';
 import type { Connection } from '../connection.ts';
+import { inBranchesOf } from './nesting.ts';
 
 /** Runs a statement on one engine. */
 export type Execute = <Row>(
@@ -25,7 +26,7 @@ class AcquiredConnection implements DatabaseConnection {
 	}
 
 	executeQuery<Row>(query: CompiledQuery): Promise<QueryResult<Row>> {
-		return this.#execute(this.#reserved ?? this.#shared, query);
+		return inBranchesOf(query.queryId, () => this.#execute(this.#reserved ?? this.#shared, query));
 	}
 
 	streamQuery(): never {
@@ -38,18 +39,21 @@ class AcquiredConnection implements DatabaseConnection {
 
 	async begin(text: string): Promise<void> {
 		this.#reserved = this.#shared.reserve();
-		await this.run(text);
+		await this.run(text).catch((error: unknown) => {
+			this.release();
+			throw error;
+		});
 	}
 
 	async end(text: 'commit' | 'rollback'): Promise<void> {
 		await this.run(text);
 		// After `db.connection()`, other statements may follow on it.
-		this.#reserved?.release();
-		this.#reserved = undefined;
+		this.release();
 	}
 
 	release(): void {
 		this.#reserved?.release();
+		this.#reserved = undefined;
 	}
 }
 

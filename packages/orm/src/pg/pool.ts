@@ -58,6 +58,11 @@ export class PgPool {
 		return this;
 	}
 
+	/** Does nothing, like `on`. */
+	off(): this {
+		return this;
+	}
+
 	async #run(config: PgQueryConfig, values: readonly unknown[]): Promise<PgResult> {
 		if ('submit' in config) {
 			throw new TypeError('Cursors and streams of pg cannot run in a transaction. Use t.pages.');

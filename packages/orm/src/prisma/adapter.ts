@@ -2,6 +2,7 @@ import { AsyncLocalStorage } from 'node:async_hooks';
 import { PrismaPg } from '@prisma/adapter-pg';
 import type { PgPool } from '../pg/pool.ts';
 import type { PgQueryConfig } from '../pg/result.ts';
+import { readingUtc, sendingZones } from './times.ts';
 
 /** The adapter to pass to `new PrismaClient({ adapter })`. */
 export type PrismaAdapter = Pick<PrismaPg, 'provider' | 'adapterName' | 'connect'>;
@@ -24,8 +25,12 @@ function currentPool(): RequestPool {
 }
 
 const routingPool: RequestPool = {
-	query: (config) => currentPool().query(config),
-	connect: async () => await currentPool().connect(),
+	query: (config) => currentPool().query(readingUtc(config)),
+	async connect() {
+		const client = await currentPool().connect();
+		const query = client.query.bind(client);
+		return Object.assign(client, { query: (config: PgQueryConfig) => query(readingUtc(config)) });
+	},
 };
 
 /** Makes Prisma's own adapter for `pg`, with its values and error codes, on the pool of each request. */
@@ -38,7 +43,9 @@ export function prismaAdapter(schema: string): PrismaAdapter {
 			// The factory accepts only a pool from its copy of `pg`. The one that it makes never connects.
 			const adapter = Object.assign(await factory.connect(), { client: routingPool });
 			if (adapter.underlyingDriver() !== (routingPool as unknown)) throwUnsupportedPrisma();
-			return adapter;
+			const start = adapter.startTransaction.bind(adapter);
+			adapter.startTransaction = async (level) => sendingZones(await start(level));
+			return sendingZones(adapter);
 		},
 	};
 }

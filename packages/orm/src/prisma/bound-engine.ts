@@ -1,3 +1,4 @@
+import { Branch } from 'flotilla/engine';
 import type { PgPool } from '../pg/pool.ts';
 import { poolOfRequest } from './adapter.ts';
 
@@ -10,7 +11,8 @@ export interface Engine {
 
 /**
  * The shared engine, with its compiler and its cache of plans, for one handle. It runs one request after another, because
- * Prisma opens a transaction for each nested write, and savepoints cannot overlap. No request waits for code of its caller.
+ * Prisma opens a transaction for each nested write, and savepoints cannot overlap. Each is a branch for the same reason.
+ * No request waits for code of its caller.
  */
 export class BoundEngine implements Engine {
 	readonly #shared: Engine;
@@ -23,11 +25,11 @@ export class BoundEngine implements Engine {
 	}
 
 	request(...args: unknown[]): Promise<unknown> {
-		return this.#enqueue(() => this.#shared.request(...args));
+		return this.#enqueue(() => new Branch().run(() => this.#shared.request(...args)));
 	}
 
 	requestBatch(...args: unknown[]): Promise<unknown> {
-		return this.#enqueue(() => this.#shared.requestBatch(...args));
+		return this.#enqueue(() => new Branch().run(() => this.#shared.requestBatch(...args)));
 	}
 
 	transaction(...args: unknown[]): Promise<unknown> {

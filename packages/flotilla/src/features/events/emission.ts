@@ -4,6 +4,7 @@ import { originOf } from '../../context/origin.ts';
 import type { EventType, LoggedType } from '../../contract/compile-events.ts';
 import { storedJson } from '../../contract/stored-json.ts';
 import { schemaVersionOf } from '../../contract/upcast.ts';
+import type { Nesting } from '../../database/savepoints.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { Clock } from '../../host/clock.ts';
 import { formatLimits } from '../../host/format-limits.ts';
@@ -17,6 +18,7 @@ export interface EmissionParts {
 	/** The events of the contract, by name. */
 	readonly types: Readonly<Record<string, EventType>>;
 	readonly context: Context;
+	readonly nesting: Nesting;
 	readonly clock: Clock;
 	readonly random: RandomSource;
 	readonly limits: Limits;
@@ -34,6 +36,7 @@ export class Emission {
 	readonly emit: Readonly<Record<string, (data: unknown) => void>>;
 	/** The collected events with the reach `every instance`, which the log does not get. */
 	readonly broadcasts: LogEvent[] = [];
+	readonly nesting: Nesting;
 	readonly #parts: EmissionParts;
 	readonly #events: EmittedEvent[] = [];
 	#count = 0;
@@ -41,6 +44,7 @@ export class Emission {
 
 	constructor(parts: EmissionParts) {
 		this.#parts = parts;
+		this.nesting = parts.nesting;
 		this.emit = boundMembers(parts.types, (type) => (data: unknown) => this.#add(type, data));
 	}
 
@@ -70,6 +74,7 @@ export class Emission {
 	}
 
 	#add(type: EventType, data: unknown): void {
+		this.nesting.noteWork();
 		const event = this.make(type, data);
 		if (type.reach === 'durable') this.#events.push({ type, event });
 		else this.broadcasts.push(event);

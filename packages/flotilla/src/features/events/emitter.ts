@@ -1,5 +1,6 @@
 import type { Context } from '../../context/context.ts';
 import type { Contract } from '../../contract/contract.ts';
+import type { Nesting } from '../../database/savepoints.ts';
 import type { SqlSession } from '../../host/database.ts';
 import type { Host } from '../../host/host.ts';
 import type { TransactionPart, TransactionRun } from '../../work/transaction-part.ts';
@@ -44,12 +45,13 @@ export class Emitter implements TransactionPart {
 		parts.unit.database.onNotify((message) => this.#notified(message));
 	}
 
-	begin(context: Context, session: SqlSession): TransactionRun {
+	begin(context: Context, session: SqlSession, _t: unknown, nesting: Nesting): TransactionRun {
 		const { contract, host, unit } = this.#parts;
 		const { clock, random, crypto } = host;
 		const emission = new Emission({
 			types: this.#types,
 			context,
+			nesting,
 			clock,
 			random,
 			limits: unit.limits,

@@ -54,6 +54,7 @@ export class LogWriter implements LogHandle {
 
 	/** Runs `work` after all earlier work, and after the events that were emitted so far. `Promise.all` is then safe. */
 	async inTurn<T>(work: () => Promise<T>): Promise<T> {
+		this.emission.nesting.noteWork();
 		const [before, emitted] = [this.#lastTurn, this.emission.take()];
 		const { promise, resolve } = Promise.withResolvers<void>();
 		this.#lastTurn = promise;

@@ -3,7 +3,7 @@ import { scheduledAtMs } from '../../call/made-keys.ts';
 import type { Context } from '../../context/context.ts';
 import { commandsByNeed } from '../../contract/commands-by-name.ts';
 import { reported } from '../../database/reported.ts';
-import type { Rewind } from '../../database/savepoints.ts';
+import type { Nesting, Rewind } from '../../database/savepoints.ts';
 import { sharedNow } from '../../database/shared-clock.ts';
 import { sql } from '../../database/sql.ts';
 import type { Database, SqlSession } from '../../host/database.ts';
@@ -45,7 +45,7 @@ export class Enqueuer implements TransactionPart {
 		this.#commands = commandsByNeed(parts.service.needs);
 	}
 
-	begin(context: Context, session: SqlSession): TransactionRun {
+	begin(context: Context, session: SqlSession, _t: unknown, nesting: Nesting): TransactionRun {
 		const { service, count, host, limits, timings } = this.#parts;
 		const changes = new JobChanges(
 			session,
@@ -56,6 +56,7 @@ export class Enqueuer implements TransactionPart {
 			sender: service.contract.name,
 			commands: this.#commands,
 			context,
+			nesting,
 			clock: host.clock,
 			random: host.random,
 			isFull: () => count.isFull,

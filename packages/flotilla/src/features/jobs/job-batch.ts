@@ -5,6 +5,7 @@ import type { Operation } from '../../contract/compile-operations.ts';
 import { storedJson } from '../../contract/stored-json.ts';
 import { schemaVersionOf } from '../../contract/upcast.ts';
 import { reported } from '../../database/reported.ts';
+import type { Nesting } from '../../database/savepoints.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { Clock } from '../../host/clock.ts';
 import type { RandomSource } from '../../host/random.ts';
@@ -25,6 +26,7 @@ export interface JobBatchParts {
 	/** The result of `commandsByNeed`. */
 	readonly commands: Readonly<Record<string, Readonly<Record<string, Operation>>>>;
 	readonly context: Context;
+	readonly nesting: Nesting;
 	readonly clock: Clock;
 	readonly random: RandomSource;
 	/** Whether the service has as many jobs as it may. */
@@ -87,6 +89,7 @@ export class JobBatch {
 		key: string,
 		options: Pick<EnqueueOptions, 'tenant'> = {},
 	): Promise<CancelledJob> {
+		this.#parts.nesting.noteWork();
 		const problem = problemOfOptions({ ...options, jobKey: key ?? '' }, this.#parts.clock.wallMs());
 		if (problem !== undefined) {
 			const message = `No job of ${command.address} was cancelled: ${problem}.`;
@@ -107,6 +110,7 @@ export class JobBatch {
 	}
 
 	#add(command: Operation, input: unknown, options: EnqueueOptions = {}): void {
+		this.#parts.nesting.noteWork();
 		if (this.#closed) {
 			const message = `The job ${command.address} was enqueued after its transaction had ended, and is lost.`;
 			throw new FlotillaError('FLOTILLA_TX_CLOSED', message);

@@ -1,7 +1,7 @@
 import { CallContext } from '../../call/call-context.ts';
 import type { Context } from '../../context/context.ts';
 import { reported } from '../../database/reported.ts';
-import type { Rewind } from '../../database/savepoints.ts';
+import type { Nesting, Rewind } from '../../database/savepoints.ts';
 import { type Sql, sql } from '../../database/sql.ts';
 import type { Database, SqlSession } from '../../host/database.ts';
 import type { Host } from '../../host/host.ts';
@@ -28,9 +28,10 @@ export class Fences implements TransactionPart {
 		this.#parts = parts;
 	}
 
-	begin(context: Context, session: SqlSession): TransactionRun {
+	begin(context: Context, session: SqlSession, _t: unknown, nesting: Nesting): TransactionRun {
 		let checks: Promise<void> | undefined;
 		const fence = (held: HeldLock): Promise<void> => {
+			nesting.noteWork();
 			const check = reported(this.#check(context, session, held));
 			checks = checks === undefined ? check : reported(checks.then(() => check));
 			return check;

@@ -1,7 +1,7 @@
 import { CallContext } from '../../call/call-context.ts';
 import type { Context } from '../../context/context.ts';
 import type { Operation } from '../../contract/compile-operations.ts';
-import type { Rewind } from '../../database/savepoints.ts';
+import type { Nesting, Rewind } from '../../database/savepoints.ts';
 import { sharedNow } from '../../database/shared-clock.ts';
 import { storableText } from '../../errors/error-text.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
@@ -41,16 +41,23 @@ export class SagaTransaction implements TransactionRun {
 	readonly #parts: SagaTransactionParts;
 	readonly #context: Context;
 	readonly #session: SqlSession;
+	readonly #nesting: Nesting;
 	readonly #started: OwnedSaga[] = [];
 	/** Rejects if any call has failed, which then fails the transaction. */
 	#last: Promise<unknown> | undefined;
 	#wakes = false;
 	#isClosed = false;
 
-	constructor(parts: SagaTransactionParts, context: Context, session: SqlSession) {
+	constructor(
+		parts: SagaTransactionParts,
+		context: Context,
+		session: SqlSession,
+		nesting: Nesting,
+	) {
 		this.#parts = parts;
 		this.#context = context;
 		this.#session = session;
+		this.#nesting = nesting;
 		this.members = {
 			startSaga: boundMembers(
 				parts.commands,
@@ -130,6 +137,7 @@ export class SagaTransaction implements TransactionRun {
 		if (this.#isClosed) {
 			throw new FlotillaError('FLOTILLA_TX_CLOSED', `${subject}: its transaction had ended.`);
 		}
+		this.#nesting.noteWork();
 		const result = this.#last === undefined ? work() : this.#last.then(work);
 		// The caller need not await it.
 		result.catch(() => {});

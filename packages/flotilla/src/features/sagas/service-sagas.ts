@@ -102,7 +102,8 @@ export class ServiceSagas {
 		};
 		const ofTransactions = { ...common, starter, commands: this.#handleParts.commands, wakeAll };
 		unit.join({
-			begin: (context, session) => new SagaTransaction(ofTransactions, context, session),
+			begin: (context, session, _t, nesting) =>
+				new SagaTransaction(ofTransactions, context, session, nesting),
 		});
 		database.onNotify((message) => {
 			// An empty message means that any other one may have been lost.

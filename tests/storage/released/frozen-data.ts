@@ -12,16 +12,19 @@ import { bakery, Mails } from './bakery.ts';
 
 export type Engine = 'sqlite' | 'postgres';
 
+/** The content of an archive: the bakery on an engine, or the shop on SQLite. */
+export type Kind = Engine | 'shop';
+
 /** The files of an archive: a data directory, the time of its last write and, for PostgreSQL, a dump. */
 export const files = { data: 'data', time: 'frozen-at.txt', dump: 'dump.sql' } as const;
 
 const here = fileURLToPath(new URL('.', import.meta.url));
 
-export const archiveOf = (version: string, engine: Engine): string =>
-	join(here, `${version}-${engine}.tar.gz`);
+export const archiveOf = (version: string, kind: Kind): string =>
+	join(here, `${version}-${kind}.tar.gz`);
 
-export function frozenVersions(engine: Engine): string[] {
-	const end = `-${engine}.tar.gz`;
+export function frozenVersions(kind: Kind): string[] {
+	const end = `-${kind}.tar.gz`;
 	return globSync(`*${end}`, { cwd: here }).map((name) => name.slice(0, -end.length));
 }
 
@@ -31,9 +34,9 @@ export interface Place {
 	readonly url: string | undefined;
 }
 
-export async function newPlace(opened: AsyncDisposableStack, engine: Engine): Promise<Place> {
+export async function newPlace(opened: AsyncDisposableStack, kind: Kind): Promise<Place> {
 	const { path: directory } = opened.use(mkdtempDisposableSync(join(tmpdir(), 'flotilla-frozen-')));
-	if (engine === 'sqlite') return { directory, url: undefined };
+	if (kind !== 'postgres') return { directory, url: undefined };
 	const server = process.env.FLOTILLA_POSTGRES_URL ?? '';
 	const database = `frozen_${randomUUID().slice(0, 8)}`;
 	await runAsAdministrator(server, `create database ${database}`);
@@ -53,11 +56,12 @@ export function start({ directory, url }: Place, rejects?: string): Promise<Flee
 	return run(app, url ? { ...options, databases: postgres({ url, layout: 'schema' }) } : options);
 }
 
-/** Returns the mails when there are at least so many. */
+/** Returns the mails when there are at least so many, or all that have come within 30 seconds. */
 export async function mailsOf(fleet: Fleet, count: number): Promise<readonly string[]> {
+	const timeout = AbortSignal.timeout(30_000);
 	for (;;) {
 		const mails = await fleet.client(Mails).list();
-		if (mails.length >= count) return mails;
+		if (mails.length >= count || timeout.aborted) return mails;
 		await sleep(20);
 	}
 }

@@ -1,3 +1,4 @@
-import { reopenEachRelease } from './reopen.ts';
+import { reopenEachRelease, reopenEachShop } from './reopen.ts';
 
 reopenEachRelease('sqlite');
+reopenEachShop();

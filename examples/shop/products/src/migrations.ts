@@ -41,6 +41,10 @@ const steps: readonly Migration[] = [
 	},
 	{
 		name: '0003-descriptions',
+		// Older databases have other wordings of three descriptions.
+		formerChecksums: Object.freeze([
+			'67cd78ab25ae7ab55e1f1e9c230c36f53a0e8991f5bd4c15806da6978b787de9',
+		]),
 		// Empty for products that an operator has added.
 		sql: `
 			alter table products add column category text;

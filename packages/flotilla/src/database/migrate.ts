@@ -333,11 +333,6 @@ async function columnsOf(session: SqlSession, database: Database): Promise<reado
 	return rows.map(({ name }) => name);
 }
 
-/** Migrations of the platform whose index builds have moved to a later one, with the checksums that they had before. */
-const formerChecksums: ReadonlyMap<unknown, string> = new Map([
-	['flotilla-0040-job-lanes', '18a2887b0c6ff1bec2cbc52b5c339ef5ce20c1351a021a7d2a858b0525925a54'],
-]);
-
 function rejectChanged(
 	database: Database,
 	owner: Owner,
@@ -345,7 +340,7 @@ function rejectChanged(
 	checksum: unknown,
 	wanted: Step | undefined,
 ): void {
-	const isSame = wanted?.checksum === checksum || formerChecksums.get(name) === checksum;
+	const isSame = wanted?.checksum === checksum || wanted?.formerChecksums.includes(checksum);
 	if (wanted?.name === name && isSame) return;
 	const mark = Object.values(blockingMarks).find((one) => one.name === name);
 	if (mark !== undefined)

@@ -9,6 +9,7 @@ const step: Step = {
 	name: '0001',
 	sql: 'create table app.a (n integer); insert into a values (1); create index i on a (n)',
 	checksum: '',
+	formerChecksums: [],
 	portable: false,
 	compatible: undefined,
 	transaction: true,

@@ -3,7 +3,7 @@ import { FlotillaError } from '../errors/flotilla-error.ts';
 import type { Cryptography } from '../host/cryptography.ts';
 import type { Database, DatabaseDeclaration } from '../host/database.ts';
 import { incompatibleStatement } from './compatible-sql.ts';
-import type { Migration } from './migration.ts';
+import type { Migration, PlatformMigration } from './migration.ts';
 import { unrepeatableStatement } from './non-transactional.ts';
 import {
 	portabilityProblem,
@@ -36,6 +36,7 @@ export interface Step {
 	readonly name: string;
 	readonly sql: string;
 	readonly checksum: string;
+	readonly formerChecksums: readonly unknown[];
 	/** Whether one text serves both dialects. */
 	readonly portable: boolean;
 	/**
@@ -71,12 +72,13 @@ function asDeclared(step: Step, declaration: DatabaseDeclaration = {}): Step {
 
 function stepsOf(
 	owner: Owner,
-	migrations: readonly Migration[],
+	migrations: readonly PlatformMigration[],
 	database: Database,
 	crypto: Cryptography,
 ): Step[] {
 	const seen = new Set<string>();
-	return migrations.map(({ name, sql: text, compatible, transaction = true }) => {
+	return migrations.map((migration) => {
+		const { name, sql: text, compatible, transaction = true, formerChecksums = [] } = migration;
 		if (seen.has(name)) {
 			const message = `The migration '${name}' of '${database.name}' exists twice.`;
 			throw new FlotillaError('FLOTILLA_MIGRATION_CHANGED', message);
@@ -84,11 +86,13 @@ function stepsOf(
 		seen.add(name);
 		const chosen = typeof text === 'string' ? text : text[database.dialect];
 		// Editors and git may change line ends.
-		const sql = chosen.replaceAll('\r\n', '\n');
-		const known = knownOfText(sql);
-		known.checksum ??= hex(crypto.digest(sql));
+		const own = chosen.replaceAll('\r\n', '\n');
+		const known = knownOfText(own);
+		known.checksum ??= hex(crypto.digest(own));
+		const sql = (migration.prelude ?? '') + own;
 		const portable = typeof text === 'string';
-		return { owner, name, sql, checksum: known.checksum, portable, compatible, transaction };
+		const { checksum } = known;
+		return { owner, name, sql, checksum, formerChecksums, portable, compatible, transaction };
 	});
 }
 

@@ -22,4 +22,15 @@ export interface Migration {
 	 * transaction of the other migrations, without the word `concurrently`. Default: `true`.
 	 */
 	readonly transaction?: boolean;
+	/**
+	 * The checksums of other texts that have run under this name, from the column `checksum` of `flotilla_migrations`.
+	 * For an edit that has reached some databases already. The migration does not run again on the others.
+	 */
+	readonly formerChecksums?: readonly string[];
+}
+
+/** A migration of the platform. */
+export interface PlatformMigration extends Migration {
+	/** Runs just before `sql`, and is no part of the checksum. Saves data that a released text would lose. */
+	readonly prelude?: string;
 }

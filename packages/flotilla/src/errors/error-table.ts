@@ -338,7 +338,7 @@ export const errorTable = {
 		effect: 'none',
 		status: 500,
 		remedy:
-			'Restore the original migration and add a new one for the change, or run the newer version. In development you may delete the data instead.',
+			'Restore the original migration and add a new one for the change, or run the newer version. If both texts have run somewhere, list the old checksum in `formerChecksums`. In development you may delete the data instead.',
 	},
 	FLOTILLA_MIGRATION_FAILED: {
 		when: 'The database rejected a migration, or the migration got no lock in time.',

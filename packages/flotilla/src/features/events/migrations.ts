@@ -1,4 +1,4 @@
-import type { Migration } from '../../database/migration.ts';
+import type { Migration, PlatformMigration } from '../../database/migration.ts';
 import { logStartMigration } from './log-start.ts';
 
 // Databases of earlier versions have run these two, so they stay as they were.
@@ -60,8 +60,13 @@ create table flotilla_leases (
  * The log: every event of a service once, with a position in commit order, and a cursor for each
  * reader. `append.ts` assigns the positions.
  */
-const log: Migration = {
+const log: PlatformMigration = {
 	name: 'flotilla-0004-log',
+	// Subscribers in the emitter's process had no subscription. Without one they get no cursor, and miss their waiting events.
+	prelude: `
+insert into flotilla_subscriptions (subscriber, event, renewed_at_ms)
+	select subscriber, '', max(emitted_at_ms) from flotilla_outbox
+	where subscriber not in (select subscriber from flotilla_subscriptions) group by subscriber;`,
 	sql: {
 		sqlite: logTables('integer primary key autoincrement'),
 		postgres: logTables('bigint generated always as identity primary key'),

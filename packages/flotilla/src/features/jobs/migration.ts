@@ -39,6 +39,8 @@ const retryPolicies: Migration = {
 const lanes: Migration = {
 	name: 'flotilla-0040-job-lanes',
 	compatible: false,
+	// This text built the indexes too.
+	formerChecksums: ['18a2887b0c6ff1bec2cbc52b5c339ef5ce20c1351a021a7d2a858b0525925a54'],
 	sql: `
 alter table flotilla_jobs add column place bigint;
 alter table flotilla_jobs add column worker text;

@@ -1,4 +1,5 @@
 import { isSameDecimal, type SqlValue } from 'flotilla/engine';
+import { fitsReal } from './reals.ts';
 import { elementTypes, textTypes, types } from './type-ids.ts';
 
 /** A parameter before its type is known. */
@@ -106,14 +107,4 @@ function changesWithoutZone(text: string): boolean {
 
 function isDecimal(text: string): boolean {
 	return Number.isFinite(Number(text));
-}
-
-/** Whether a `real` prints as the same value. The server prints the fewest digits that identify it. */
-function fitsReal(text: string): boolean {
-	const single = Math.fround(Number(text));
-	for (let digits = 1; digits <= 9; digits++) {
-		const printed = single.toPrecision(digits);
-		if (Math.fround(Number(printed)) === single) return isSameDecimal(text, printed);
-	}
-	return false;
 }

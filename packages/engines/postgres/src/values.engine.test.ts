@@ -10,6 +10,7 @@ import { run } from 'flotilla/run';
 import connect from 'postgres';
 import { z } from 'zod';
 import { postgres } from './postgres-databases.ts';
+import { fitsReal } from './reals.ts';
 
 const server = process.env.FLOTILLA_POSTGRES_URL;
 const skip = server === undefined && 'FLOTILLA_POSTGRES_URL is not set';
@@ -140,6 +141,30 @@ describe('values between PostgreSQL and a handler', { skip }, () => {
 				},
 			),
 		);
+	});
+
+	test('real takes every value that the server prints, also at a tie or a power of two', async () => {
+		const short = fc.tuple(fc.integer({ min: 1, max: 2 ** 24 }), fc.integer({ min: -8, max: 12 }));
+		const singles = [
+			...fc.sample(short, 6_000).map(([whole, power]) => whole * 2 ** power),
+			...fc.sample(fc.float({ noNaN: true, noDefaultInfinity: true }), 3_000),
+			...Array.from({ length: 277 }, (_, index) => 2 ** (index - 149)),
+			...[1024.03125, 3e10, 7.038530691851209e-26, 7.038531308148791e-26],
+		];
+		const Printed = z.object({ text: z.string() });
+		const printed = await read(
+			(t) => t.all(Printed)`select unnest(${singles}::float8[])::real::text as text`,
+		);
+		assert.deepEqual(
+			printed.filter(({ text }) => !fitsReal(text)),
+			[],
+		);
+		const decimals = singles.flatMap((one) => [6, 7, 8].map((digits) => one.toPrecision(digits)));
+		const changed = await read(
+			(t) => t.all(Printed)`select text from unnest(${decimals.filter(fitsReal)}::text[]) as text
+				where text::real::text::numeric <> text::numeric`,
+		);
+		assert.deepEqual(changed, []);
 	});
 
 	test('other types arrive as exact text, whatever the settings of the role', async () => {

@@ -8,7 +8,7 @@ import { run } from 'flotilla/run';
 import connect from 'postgres';
 import { z } from 'zod';
 import { postgres } from './postgres-databases.ts';
-import { type TestServers, testServers } from './testing-server.ts';
+import { runAsAdministrator, type TestServers, testServers } from './testing-server.ts';
 
 const server = process.env.FLOTILLA_POSTGRES_URL;
 const skip = server === undefined && 'FLOTILLA_POSTGRES_URL is not set';
@@ -107,6 +107,30 @@ test(
 		await admin`select pg_terminate_backend(pid) from pg_stat_activity where application_name like 'flotilla%'`;
 		await all.standby.kill();
 		assert.equal(await count('eventual'), '1 from the primary');
+	},
+);
+
+test(
+	'without positions, commands succeed and the primary serves their sessions',
+	options,
+	async (t) => {
+		await using servers = await testServers(server as string);
+		if (servers === undefined) return t.skip('the server binaries are not on this machine');
+		await using all = await replicatedNotes(servers, t.signal);
+		await all.admin`select pg_wal_replay_resume()`;
+		assert.equal(await all.fromStandby('eventual'), 0);
+		await all.pause();
+		await runAsAdministrator(
+			all.primary.url,
+			'alter function pg_current_wal_flush_lsn rename to unsupported',
+		);
+		const [writer, reader] = [new Seen(), new Seen()];
+		await all.call('add', { seen: writer });
+		assert.equal(await all.count('strong', reader), '1 from the primary');
+		for (const seen of [writer, reader]) {
+			assert.equal(await all.count('causal', Seen.parse(seen.text)), '1 from the primary');
+		}
+		assert.equal(await all.fromStandby('eventual', writer), 0);
 	},
 );
 

@@ -24,6 +24,9 @@ export interface ReplicaServer {
 	readonly applied: SqlStatement;
 }
 
+/** Stands for an unknown position. No replica reaches it, so the primary serves the session from then on. */
+const UNREACHABLE = Number.MAX_SAFE_INTEGER;
+
 interface ServerReplicaParts extends ReplicaServer {
 	readonly primary: Pick<Database, 'name' | 'snapshot'>;
 	readonly connectionsMax: number;
@@ -40,16 +43,26 @@ export class ServerReplica implements ReadReplica {
 	readonly #parts: ServerReplicaParts;
 	readonly #pool: ConnectionPool;
 	#restsUntilMs = Number.NEGATIVE_INFINITY;
+	#lacksPositionUntilMs = Number.NEGATIVE_INFINITY;
 
 	constructor(parts: ServerReplicaParts) {
 		this.#parts = parts;
 		this.#pool = new ConnectionPool(parts.primary.name, parts, parts.connect);
 	}
 
+	/** Never rejects, because the work that asks for it has already succeeded. */
 	async position(): Promise<number> {
-		const { primary, committed } = this.#parts;
-		const { rows } = await primary.snapshot((session) => session.query(committed));
-		return Number(rows[0]?.position);
+		const { primary, committed, clock } = this.#parts;
+		if (clock.monotonicMs() < this.#lacksPositionUntilMs) return UNREACHABLE;
+		try {
+			const { rows } = await primary.snapshot((session) => session.query(committed));
+			return Number(rows[0]?.position);
+		} catch (error) {
+			// A server that rejects the statement will do so again.
+			if (isFlotillaError(error, 'FLOTILLA_DATABASE_STATEMENT'))
+				this.#lacksPositionUntilMs = clock.monotonicMs() + databaseLimits.replicaCooldownMs;
+			return UNREACHABLE;
+		}
 	}
 
 	async snapshot<T>(work: (session: SqlSession) => Promise<T>, read: ReplicaRead): Promise<T> {

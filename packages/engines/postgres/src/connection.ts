@@ -4,6 +4,7 @@ import type {
 	PreparedTransaction,
 	ServerConnection,
 	SqlResult,
+	SqlRow,
 	SqlStatement,
 	TransactionStart,
 } from 'flotilla/engine';
@@ -11,8 +12,10 @@ import type { Client } from 'pg';
 import { claim } from './capacity.ts';
 import { type ClientOptions, CONNECT_TIMEOUT_MS, openClient } from './client.ts';
 import { toParameter } from './encoding.ts';
+import { IS_OWN_STARTUP, keepsSessions } from './kept-sessions.ts';
 import { Pipeline, type Role, Step } from './pipeline.ts';
 import { connectionError, isUnknownTransaction, onStandby } from './postgres-errors.ts';
+import { READ_ONLY, WRITABLE_CHECK } from './read-only.ts';
 import { resultOf } from './result.ts';
 import {
 	applying,
@@ -39,7 +42,7 @@ const PARAMETERS_MAX = 65_533;
 
 const SNAPSHOT: TransactionStart = { readOnly: true, endsAtOnce: true, losses: 0 };
 
-const BEGIN = 'begin isolation level serializable, read write';
+const BEGIN = 'begin isolation level serializable';
 
 /**
  * `repeatable read` would also give a consistent snapshot, but perhaps one that no serial order of
@@ -55,7 +58,7 @@ const BEGIN_ON_STANDBY = 'begin isolation level repeatable read, read only';
  * For migrations and the platform's own tables. With `serializable`, a statement that waits for a
  * lock would read the state from before it got the lock.
  */
-const BEGIN_READ_COMMITTED = 'begin isolation level read committed, read write';
+const BEGIN_READ_COMMITTED = 'begin isolation level read committed';
 
 export interface ConnectionOptions extends ClientOptions, SettingsOptions {
 	/**
@@ -70,6 +73,10 @@ export interface ConnectionOptions extends ClientOptions, SettingsOptions {
 	readonly poolSize?: number;
 	/** Opens a connection that keeps its session, for a client of a pooler that wants to listen. */
 	readonly connectListener?: (() => Promise<PostgresConnection>) | undefined;
+	/** The open connections of a pool. When one finds the server read-only, the idle ones close, too. */
+	readonly siblings?: Set<PostgresConnection>;
+	/** The hosts that invent process ids and have shown that they keep sessions. The connections of a service share it. */
+	readonly proxies?: Set<string>;
 }
 
 /**
@@ -88,6 +95,7 @@ export class PostgresConnection implements ServerConnection {
 	#localSettings: PostgresStatement | undefined;
 	/** Whether the requests so far leave a transaction open. */
 	#isInTransaction = false;
+	#isConfigured = false;
 	#onLost: () => void = () => {};
 	/** Listens in the place of this connection. Each is closed with the other. */
 	#listening: PostgresConnection | undefined;
@@ -112,6 +120,7 @@ export class PostgresConnection implements ServerConnection {
 		try {
 			await connection.#configure(processId);
 			await connection.#verify();
+			options.siblings?.add(connection);
 			return connection;
 		} catch (error) {
 			await connection.close();
@@ -131,48 +140,66 @@ export class PostgresConnection implements ServerConnection {
 			onLost: () => {
 				clearInterval(this.#heartbeat);
 				void this.#listening?.close();
+				options.siblings?.delete(this);
 				this.#onLost();
+			},
+			onReadOnly: () => {
+				// A new connection may only be passing over a standby.
+				if (!this.#isConfigured) return;
+				for (const other of options.siblings ?? []) {
+					if (other.#pipeline.isIdle && !other.#isInTransaction) void other.close();
+				}
 			},
 		});
 	}
 
 	/** Detects a pooler by the process id that it has invented, and applies the settings to a session without one. */
 	async #configure(processId: number): Promise<void> {
-		const isPooled = `pg_backend_pid() <> ${processId}`;
-		const query = `${applying(this.#sessionSettings(), isPooled)}, ${isPooled} as is_pooled,
-			getdatabaseencoding() as encoding, pg_is_in_recovery() as is_standby`;
-		const step = new Step(unprepared(query), 'inner');
+		const { name, isReplica } = this.#options;
+		const isInvented = `pg_backend_pid() <> ${processId}`;
+		const check = isReplica ? '' : `, ${WRITABLE_CHECK}`;
+		const row = await this.#ask(`${applying(this.#settings, isInvented)}${check},
+			${isInvented} as is_invented, ${isInvented} and ${IS_OWN_STARTUP} as may_be_kept,
+			getdatabaseencoding() as encoding, pg_is_in_recovery() as is_standby`);
+		if (row?.encoding !== 'UTF8') throw wrongEncoding(row?.encoding);
+		if (row.is_standby && !isReplica) throw onStandby(name);
+		const isKept = processId !== 0 && row.may_be_kept === true && (await this.#keepsSessions());
+		if (isKept) await this.#ask(applying(this.#settings, false));
+		if (row.is_invented && !isKept) {
+			this.#localSettings = unprepared(`${applying(this.#settings, true)}${check}`);
+		} else {
+			this.#pipeline.prepares = true;
+			this.#pipeline.heedsReadOnly = !isReplica;
+		}
+		this.#isConfigured = true;
+	}
+
+	/** Returns the row of a query that any server accepts, also a standby. */
+	async #ask(query: string): Promise<SqlRow | undefined> {
+		const step = checking(new Step(unprepared(query), 'inner'));
 		// The default of the role may be an isolation level that a standby rejects.
 		const steps = [this.#control(BEGIN_ON_STANDBY), step, this.#control('commit', 'end')];
-		const [row] = (await this.#pipeline.request(steps, () => resultOf(step))).rows;
-		if (row?.encoding !== 'UTF8') throw wrongEncoding(row?.encoding);
-		if (row.is_standby && !this.#options.isReplica) throw onStandby(this.#options.name);
-		if (row.is_pooled) this.#localSettings = unprepared(applying(this.#settings, true));
-		else this.#pipeline.prepares = true;
+		return (await this.#pipeline.request(steps, () => resultOf(step))).rows[0];
 	}
 
-	/** A statement without BEGIN is a snapshot. */
-	#sessionSettings(): Settings {
-		const isolation = new URL(this.#options.url).searchParams.get('default_transaction_isolation');
-		return {
-			...this.#settings,
-			default_transaction_read_only: 'on',
-			default_transaction_isolation: isolation ?? isolationOf(this.#options),
-		};
+	async #keepsSessions(): Promise<boolean> {
+		const { url, proxies } = this.#options;
+		const { host } = new URL(url);
+		if (!proxies?.has(host) && !(await keepsSessions(this.#options))) return false;
+		proxies?.add(host);
+		return true;
 	}
 
-	/** Without its search path a service would use the tables of others, and without its isolation it would lose updates. */
+	/** Without its search path a service would use the tables of others. */
 	async #verify(): Promise<void> {
-		const { rows } = await this.execute(sql`
-			select current_setting('search_path') as path, current_setting('transaction_isolation') as isolation,
-				current_setting('transaction_read_only') as read_only`);
-		const { path, isolation, read_only: readOnly } = rows[0] ?? {};
+		const { rows } = await this.execute(sql`select current_setting('search_path') as path`);
+		const path = rows[0]?.path;
 		const { schema, searchPath } = this.#options;
 		const [first] = String(path).replaceAll('"', '').split(',');
 		const isKept = searchPath === undefined ? first === (schema ?? first) : path === searchPath;
 		if (!isKept) throw lostSetting('search_path', path);
-		if (readOnly !== 'on') throw lostSetting('default_transaction_read_only', readOnly);
-		if (isolation !== isolationOf(this.#options)) {
+		const isolation = new URL(this.#options.url).searchParams.get('default_transaction_isolation');
+		if (isolation !== null && isolation !== isolationOf(this.#options)) {
 			throw lostSetting('default_transaction_isolation', isolation);
 		}
 	}
@@ -218,7 +245,11 @@ export class PostgresConnection implements ServerConnection {
 	#begin(start: TransactionStart, lock?: string): Step[] {
 		this.#isInTransaction = true;
 		const { statementTimeoutMs } = start;
-		const begin = this.#control(modeOf(start, this.#options));
+		const mayWrite = !start.readOnly && !this.#options.isReplica;
+		// Another client of the pooler may have left its own default in the session.
+		const access = mayWrite && this.isPooled ? ', read write' : '';
+		const begin = checking(this.#control(modeOf(start, this.#options) + access));
+		begin.mayWrite = mayWrite;
 		const steps = [begin];
 		const setLocal = (name: string, value: unknown): void => {
 			if (value !== undefined) steps.push(this.#control(`set local ${name} = ${value}`));
@@ -234,14 +265,9 @@ export class PostgresConnection implements ServerConnection {
 			steps.push(this.#control(lock));
 			if (local === undefined) return steps;
 		}
-		if (local !== undefined) steps.push(new Step(local, 'inner'));
+		if (local !== undefined) steps.push(checking(new Step(local, 'inner')));
 		setLocal('statement_timeout', statementTimeoutMs);
 		setLocal('lock_timeout', start.lockTimeoutMs);
-		begin.isOptional =
-			start.endsAtOnce === true &&
-			start.readOnly &&
-			start.isolation !== 'read-committed' &&
-			steps.length === 1;
 		return steps;
 	}
 
@@ -287,7 +313,8 @@ export class PostgresConnection implements ServerConnection {
 	}
 
 	script(text: string): Promise<void> {
-		const step = new Step(unprepared(text), this.#isInTransaction ? 'inner' : 'standalone');
+		const script = unprepared(this.#options.texts.adapt(text));
+		const step = new Step(script, this.#isInTransaction ? 'inner' : 'standalone');
 		step.isScript = true;
 		return this.#send([step]);
 	}
@@ -302,11 +329,11 @@ export class PostgresConnection implements ServerConnection {
 			return this.#pipeline.request([step, ...end], () => resultOf(step));
 		};
 		// Without a Sync, only COMMIT ends the implicit transaction of a statement.
-		const run = (text: string) => send(text, ['begin', 'commit']);
+		const run = (text: string) => send(this.#options.texts.adapt(text), ['begin', 'commit']);
 		const settings = {
 			...this.#settings,
 			...migrationSettingsOf(this.#options),
-			default_transaction_read_only: 'off',
+			[READ_ONLY]: null,
 			default_transaction_isolation: 'read committed',
 		};
 		await run(applying(settings, false));
@@ -325,7 +352,7 @@ export class PostgresConnection implements ServerConnection {
 		}
 		// A script may have changed the settings of the session.
 		const restoring = new Step(unprepared(RESTORING), 'inner', [this.#settingsBeforeLock]);
-		const settings = unprepared(applying(this.#sessionSettings(), this.isPooled));
+		const settings = unprepared(applying(this.#settings, this.isPooled));
 		await this.#send([restoring, new Step(settings, 'inner')]);
 		await this.#end(this.#control('commit', 'commit'));
 	}
@@ -349,7 +376,13 @@ export class PostgresConnection implements ServerConnection {
 	async decide(id: string, outcome: 'commit' | 'abort'): Promise<void> {
 		const verb = outcome === 'commit' ? 'commit' : 'rollback';
 		try {
-			await this.script(`${verb} prepared '${this.#nameOf(id)}'`);
+			// A read-only server would accept the decision, which its successor would then never get.
+			await this.#send([
+				this.#control(BEGIN_ON_STANDBY),
+				checking(new Step(unprepared(`select ${WRITABLE_CHECK}`), 'inner')),
+				this.#control('commit', 'end'),
+				new Step(unprepared(`${verb} prepared '${this.#nameOf(id)}'`), 'standalone'),
+			]);
 		} catch (error) {
 			if (!isUnknownTransaction(error)) throw error;
 		}
@@ -439,6 +472,11 @@ export class PostgresConnection implements ServerConnection {
 }
 
 function nothing(): void {}
+
+function checking(step: Step): Step {
+	step.isCheck = true;
+	return step;
+}
 
 function isolationOf({ isReplica }: ConnectionOptions): string {
 	return isReplica ? 'repeatable read' : 'serializable';

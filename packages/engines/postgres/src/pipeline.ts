@@ -13,6 +13,7 @@ import {
 	rolledBack,
 	skipped,
 } from './postgres-errors.ts';
+import { READ_ONLY, showsReadOnly } from './read-only.ts';
 import type { PostgresStatement } from './statement-texts.ts';
 
 /**
@@ -28,11 +29,13 @@ export type Role = 'inner' | 'recover' | 'commit' | 'end' | 'standalone';
 export class Step {
 	readonly statement: PostgresStatement;
 	readonly values: readonly Parameter[];
-	role: Role;
+	readonly role: Role;
 	/** Whether it is a script, which needs the simple query protocol. */
 	isScript = false;
-	/** Whether this BEGIN, with its COMMIT two steps later, only repeats the defaults of the session. */
-	isOptional = false;
+	/** For a BEGIN: whether its transaction may write. */
+	mayWrite: boolean | undefined;
+	/** Whether it fails only on a server that accepts no writes. */
+	isCheck = false;
 	/** The result columns, shared with the prepared statement. */
 	description: Description = UNDESCRIBED;
 	readonly rows: ResultFields[] = [];
@@ -78,6 +81,8 @@ export interface PipelineOptions {
 	/** After this time without a response the connection counts as lost. */
 	readonly responseTimeoutMs: number;
 	readonly onLost: () => void;
+	/** Called after the connection was closed because its server accepts no writes. */
+	readonly onReadOnly: () => void;
 }
 
 /**
@@ -93,6 +98,8 @@ export class Pipeline {
 	prepares = false;
 	/** Whether responses may take any time. */
 	isPatient = false;
+	/** Whether a report of `default_transaction_read_only` is about the server, and ends the connection. */
+	heedsReadOnly = false;
 	readonly #client: Client;
 	readonly #wire: Wire;
 	readonly #options: PipelineOptions;
@@ -106,6 +113,9 @@ export class Pipeline {
 	/** The first error of the request whose steps are being finished. */
 	#failure: FlotillaError | undefined;
 	#isPinned = false;
+	/** Whether the last BEGIN was for writes. */
+	#mayWrite = false;
+	#isReportedReadOnly = false;
 	/** Whether `pg` regards the submittable as running. Without a Sync it stays so. */
 	#isSubmitted = false;
 	#isLost = false;
@@ -122,6 +132,9 @@ export class Pipeline {
 		client.on('error', (error) => this.lose(error));
 		// A submittable gets no ParameterDescription, and no ReadyForQuery after an error.
 		client.connection.on('readyForQuery', ({ status }) => this.#land(status));
+		client.connection.on('parameterStatus', ({ parameterName, parameterValue }) => {
+			if (parameterName === READ_ONLY) this.#isReportedReadOnly = parameterValue === 'on';
+		});
 		client.connection.on('parameterDescription', ({ dataTypeIDs }) => {
 			const statement = this.#current()?.statement;
 			if (statement === undefined) return;
@@ -165,6 +178,7 @@ export class Pipeline {
 	 */
 	pin(): void {
 		this.#isPinned = true;
+		this.#mayWrite = true;
 	}
 
 	/** Closes the connection, and rejects all requests that have no response. */
@@ -245,7 +259,8 @@ export class Pipeline {
 			// Only ReadyForQuery shows that the connection has survived it.
 			flight.error = error;
 			if (!this.#isPinned) return;
-			this.#failure ??= postgresError(this.#options.name, error);
+			const { name } = this.#options;
+			this.#failure ??= this.#showsReadOnly(flight) ? onStandby(name) : postgresError(name, error);
 			this.lose(error);
 		},
 	};
@@ -259,6 +274,7 @@ export class Pipeline {
 		const step = this.#current();
 		if (flight === undefined || step === undefined || step.isScript) return;
 		step.tag = tag;
+		this.#mayWrite = step.mayWrite ?? this.#mayWrite;
 		flight.completed += 1;
 		if (this.#isPinned && flight.completed === flight.steps.length) this.#land('I');
 	}
@@ -281,7 +297,6 @@ export class Pipeline {
 		}
 		const messages: Buffer[] = [];
 		while (flight.steps.length < queue.length && !flight.endsWithDescribe) {
-			unwrapLastSnapshot(queue, flight.steps.length);
 			const step = queue[flight.steps.length] as Step;
 			if (step.isScript) break;
 			flight.steps.push(step);
@@ -328,12 +343,30 @@ export class Pipeline {
 		this.#flight = undefined;
 		this.#isSubmitted = this.#isPinned;
 		const { steps, error } = flight;
-		if (error !== undefined) this.#landFailed(flight, error, status);
+		if (this.#showsReadOnly(flight)) this.#landReadOnly(flight);
+		else if (error !== undefined) this.#landFailed(flight, error, status);
 		else {
 			if (flight.endsWithDescribe) this.#queue.unshift(steps.pop() as Step);
 			for (const step of steps) this.#finish(step, undefined);
 		}
 		this.#schedule();
+	}
+
+	#showsReadOnly({ steps, completed, error }: Flight): boolean {
+		if (this.heedsReadOnly && this.#isReportedReadOnly) return true;
+		if (error === undefined || !('code' in error)) return false;
+		const isCheck = steps[completed]?.isCheck === true;
+		return showsReadOnly({ code: error.code, isCheck, mayWrite: this.#mayWrite });
+	}
+
+	/** Transactions that have committed keep their results. Reads fail too, because another server may have newer rows. */
+	#landReadOnly({ steps, completed }: Flight): void {
+		const last = steps.slice(0, completed).findLastIndex(({ role }) => role === 'commit');
+		const error = onStandby(this.#options.name);
+		for (const [index, step] of [...steps, ...this.#queue.splice(0)].entries())
+			this.#finish(step, index <= last ? undefined : error);
+		this.lose(error);
+		this.#options.onReadOnly();
 	}
 
 	#landFailed({ steps, parsing, completed }: Flight, cause: Error, status: string): void {
@@ -342,10 +375,7 @@ export class Pipeline {
 		const failed = steps[index] as Step;
 		const { name } = this.#options;
 		const code = 'code' in cause ? String(cause.code) : '';
-		// Only a standby does not support our BEGIN. A pooler keeps its clients when its server becomes one.
-		const isStandby =
-			code === '0A000' && !failed.isScript && failed.statement.text.startsWith('begin ');
-		const error = isStandby ? onStandby(name) : postgresError(name, cause);
+		const error = postgresError(name, cause);
 		const unexecuted = new Set(steps.slice(index));
 		for (const step of parsing) if (unexecuted.has(step)) this.#prepared.delete(step.statement);
 		// A changed table usually invalidates more than one statement.
@@ -361,7 +391,7 @@ export class Pipeline {
 		this.#finish(failed, error);
 		this.#skipAborted();
 		// A timeout can hit COMMIT or ROLLBACK before it has begun.
-		if (isStandby || (!this.#isAborted && status !== 'I')) this.lose(cause);
+		if (!this.#isAborted && status !== 'I') this.lose(cause);
 	}
 
 	#finish(step: Step, error: FlotillaError | undefined): void {
@@ -369,13 +399,4 @@ export class Pipeline {
 		this.#failure = step.settle === undefined ? failure : undefined;
 		step.settle?.(failure);
 	}
-}
-
-/** The last snapshot of a flight needs no BEGIN and COMMIT, because the Sync ends it. */
-function unwrapLastSnapshot(queue: Step[], index: number): void {
-	if (index !== queue.length - 3 || !queue[index]?.isOptional) return;
-	const [, statement, commit] = queue.splice(index) as [Step, Step, Step];
-	statement.role = 'standalone';
-	statement.settle = commit.settle;
-	queue.push(statement);
 }

@@ -99,7 +99,9 @@ export function connectionError(database: string, cause: unknown): FlotillaError
 
 /** The error of a connection that needs the primary. */
 export function onStandby(database: string): FlotillaError {
-	return connectionError(database, new Error('the server is a standby, which accepts no writes'));
+	const reason =
+		'the server accepts no writes: it is a standby, or has default_transaction_read_only = on';
+	return connectionError(database, new Error(reason));
 }
 
 /**

@@ -6,8 +6,11 @@ import { hostLimits } from 'flotilla/engine';
  */
 const IDLE_IN_TRANSACTION_MS = hostLimits.preparedWaitMs - 1_000;
 
-/** Run-time parameters of the server by name. */
-export type Settings = Readonly<Record<string, string | number>>;
+/** Run-time parameters of the server by name. Null is the value of the server, the database or the role. */
+export type Settings = Readonly<Record<string, string | number | null>>;
+
+/** The parameters that older servers lack. */
+const RECENT: ReadonlySet<string> = new Set(['idle_session_timeout', 'transaction_timeout']);
 
 export interface SettingsOptions {
 	readonly url: string;
@@ -25,6 +28,7 @@ export const UNLIMITED: Settings = {
 	statement_timeout: 0,
 	lock_timeout: 0,
 	idle_in_transaction_session_timeout: 0,
+	transaction_timeout: 0,
 };
 
 /** The settings that every statement of a service relies on. */
@@ -35,6 +39,8 @@ export function settingsOf(options: SettingsOptions): Settings {
 		statement_timeout: options.statementTimeoutMs,
 		lock_timeout: hostLimits.preparedWaitMs,
 		idle_in_transaction_session_timeout: IDLE_IN_TRANSACTION_MS,
+		// A transaction that is sent just when the server ends the session has an unknown outcome.
+		idle_session_timeout: 0,
 		// Settings of the server or the role must not change how values are printed.
 		bytea_output: 'hex',
 		extra_float_digits: 3,
@@ -76,9 +82,11 @@ export const RESTORING: string = `select set_config(name, $1::text::json ->> nam
  * @param isLocal Whether they end with the transaction, or an SQL expression that decides it.
  */
 export function applying(settings: Settings, isLocal: boolean | string): string {
-	const calls = Object.entries(settings).map(
-		([name, value]) =>
-			`set_config('${name}', '${String(value).replaceAll("'", "''")}', ${isLocal})`,
-	);
+	const calls = Object.entries(settings).map(([name, value]) => {
+		const text = value === null ? 'null' : `'${String(value).replaceAll("'", "''")}'`;
+		const call = `set_config('${name}', ${text}, ${isLocal})`;
+		if (!RECENT.has(name)) return call;
+		return `case when current_setting('${name}', true) is not null then ${call} end`;
+	});
 	return `select ${calls.join(', ')}, case when current_setting('synchronous_commit') = 'off' then set_config('synchronous_commit', 'on', ${isLocal}) end`;
 }

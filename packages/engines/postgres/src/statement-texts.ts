@@ -45,6 +45,12 @@ export class StatementTexts {
 	readonly #byTemplate: WeakMap<readonly string[], PostgresStatement[]> = new WeakMap();
 	readonly #control: Map<string, PostgresStatement> = new Map();
 	#prepared = 0;
+	/** Changes each statement and script before the server gets it. */
+	readonly adapt: (sql: string, declaredTypes?: readonly number[]) => string;
+
+	constructor(adapt: StatementTexts['adapt'] = (sql) => sql) {
+		this.adapt = adapt;
+	}
 
 	/**
 	 * @throws {FlotillaError} `FLOTILLA_DATABASE_STATEMENT`: a transaction must not run this
@@ -68,10 +74,11 @@ export class StatementTexts {
 		// The space separates the number of the parameter from a following digit.
 		const text = strings.reduce((before, part, index) => `${before}$${index} ${part}`);
 		rejectReservedVerb(text);
+		const declaredTypes = values.map((value) => declaredType(value, isRaw));
 		const statement = {
-			text,
+			text: this.adapt(text, declaredTypes),
 			name: '',
-			declaredTypes: values.map((value) => declaredType(value, isRaw)),
+			declaredTypes,
 			parameterTypes: undefined,
 			revision: 0,
 			isExact: isRaw !== true,

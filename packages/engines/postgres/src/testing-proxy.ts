@@ -21,6 +21,8 @@ export interface PostgresProxy extends Disposable {
 	traffic(): Traffic;
 	/** Causes a fault once, when a client sends the word. */
 	breakAt(word: string, fault: Fault): void;
+	/** Announces a false process id to later clients, as the proxies of some providers do. */
+	inventProcessIds(): void;
 }
 
 export type Fault = 'cut' | 'deliver and cut' | 'swallow';
@@ -28,6 +30,8 @@ export type Fault = 'cut' | 'deliver and cut' | 'swallow';
 /** A message begins with one byte for its type and four for its length. */
 const HEADER_BYTES = 5;
 const SSL_REQUEST = Buffer.from('0000000804d2162f', 'hex');
+/** The header of the message that has the process id. */
+const BACKEND_KEY = Buffer.from('4b0000000c', 'hex');
 const TRANSACTION_CONTROL = /^(?:BEGIN|START|COMMIT|ROLLBACK|SAVEPOINT|RELEASE)/;
 
 /** @param delayMs The time that the proxy adds to each round trip. */
@@ -36,6 +40,7 @@ export async function openPostgresProxy(url: string, delayMs = 0): Promise<Postg
 	const traffic: Traffic = { roundTrips: 0, statements: 0, rollbacks: 0 };
 	const clients = new Set<Socket>();
 	let packets = 0;
+	let inventsIds = false;
 	let planned: { readonly word: string; readonly fault: Fault } | undefined;
 	const faultOf = (bytes: Buffer): Fault | undefined => {
 		if (planned === undefined || !bytes.includes(planned.word)) return undefined;
@@ -66,6 +71,8 @@ export async function openPostgresProxy(url: string, delayMs = 0): Promise<Postg
 		});
 		const respond = (bytes: Buffer): void => {
 			counter.received(bytes);
+			const key = inventsIds ? bytes.indexOf(BACKEND_KEY) : -1;
+			if (key !== -1) bytes.writeInt32BE(-1, key + HEADER_BYTES);
 			// The response shows that the server got the word, but the client never sees it.
 			if (isCutAtResponse) client.destroy();
 			else client.write(bytes);
@@ -83,6 +90,9 @@ export async function openPostgresProxy(url: string, delayMs = 0): Promise<Postg
 		traffic: () => ({ ...traffic }),
 		breakAt: (word, fault) => {
 			planned = { word, fault };
+		},
+		inventProcessIds: () => {
+			inventsIds = true;
 		},
 		[Symbol.dispose]: () => {
 			proxy.close();

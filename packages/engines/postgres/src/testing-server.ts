@@ -26,8 +26,8 @@ export interface TestServers extends AsyncDisposable {
 	/** A directory that the servers can read. It is removed at the end. */
 	readonly directory: string;
 	readonly owner: { readonly uid: number; readonly gid: number };
-	/** @param settings Such as `ssl=on`. */
-	start(settings?: readonly string[]): Promise<TestServer>;
+	/** @param settings Such as `ssl=on`. @param initOptions Further options of `initdb`. */
+	start(settings?: readonly string[], initOptions?: readonly string[]): Promise<TestServer>;
 	/** Starts a standby that follows `primary`. */
 	follow(primary: TestServer): Promise<TestServer>;
 }
@@ -71,9 +71,9 @@ export async function testServers(url: string): Promise<TestServers | undefined>
 	return {
 		directory,
 		owner: { uid, gid },
-		async start(settings = []) {
+		async start(settings = [], initOptions = []) {
 			const data = join(directory, `data-${running.length}`);
-			const cluster = ['-D', data, '-A', 'trust', '-U', 'postgres', '--no-sync'];
+			const cluster = ['-D', data, '-A', 'trust', '-U', 'postgres', '--no-sync', ...initOptions];
 			await execute(executable('initdb'), [...cluster, '--encoding=UTF8', '--locale=C'], options);
 			return launch(data, settings);
 		},

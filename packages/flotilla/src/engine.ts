@@ -148,7 +148,7 @@ export { describe, descriptionOf, textOf } from './sql/describe.ts';
 export type { Description } from './sql/description.ts';
 export { codeOf, type Token, tokenize } from './sql/lexer.ts';
 export { type ScriptStatement, splitScript } from './sql/script.ts';
-export { afterPhrase, beginsWith, hasPhrase, isSyntax, nameOf } from './sql/tokens.ts';
+export { afterPhrase, beginsWith, hasPhrase, isSyntax, itemsAt, nameOf } from './sql/tokens.ts';
 // For exporters of telemetry.
 export { bucketBoundsSeconds } from './telemetry/histogram.ts';
 export { bareMessage } from './transport/error-body.ts';

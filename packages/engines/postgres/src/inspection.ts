@@ -1,11 +1,9 @@
 import { sql } from 'flotilla';
 import type { DatabaseInspection } from 'flotilla/engine';
 import type { PostgresConnection } from './connection.ts';
+import type { Place } from './layout.ts';
 import { findPlatformSchema, type PlatformSchemas } from './schemas.ts';
 import type { Servers } from './servers.ts';
-
-/** A database of the server, or a schema in the database of the URL. */
-export type Place = { readonly database: string } | { readonly schema: string };
 
 export interface Inspected {
 	readonly place: Place;

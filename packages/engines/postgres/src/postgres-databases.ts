@@ -18,9 +18,12 @@ import {
 	type ServerDatabaseOptions,
 	schemaOf,
 } from 'flotilla/engine';
+import { inByteOrder } from './byte-order.ts';
 import { capacityOf } from './capacity.ts';
+import { convertColumns, hasByteOrder } from './collations.ts';
 import { type ConnectionOptions, PostgresConnection } from './connection.ts';
-import { inspect, type Place } from './inspection.ts';
+import { inspect } from './inspection.ts';
+import { choosePlace, type Place } from './layout.ts';
 import { codeOf, isStale, NO_SUCH_DATABASE } from './postgres-errors.ts';
 import {
 	claimSchema,
@@ -39,8 +42,7 @@ import { walPositions } from './wal-positions.ts';
 
 /**
  * The layout of services on a server:
- * - `database`: each service has its own database, created if it is missing. The user needs the
- * right to
+ * - `database`: each service has its own database, created if it is missing. The user needs the right to
  *   create databases, or an administrator creates them.
  * - `schema`: the services share the database in the URL, and have a schema each.
  */
@@ -71,7 +73,10 @@ export interface PostgresOptions {
 	 * receives notifications. Without it, instances behind a pooler poll for each other's events and jobs.
 	 */
 	readonly listenUrl?: PostgresUrl | undefined;
-	/** Default: `database`. */
+	/**
+	 * Default: each service stays where its data is. A new one gets a database if that exists or the user may create it, and
+	 * otherwise a schema.
+	 */
 	readonly layout?: PostgresLayout;
 	/** A prefix for the name of each database or schema: `a-z`, `0-9` and `_`. Default: none. */
 	readonly prefix?: string;
@@ -87,6 +92,12 @@ export function postgres(options: PostgresOptions): PostgresDatabases {
 /** SQLSTATE: another process created it in the meantime. */
 const ALREADY_THERE: ReadonlySet<unknown> = new Set(['42P04', '42P06', '23505']);
 
+/** SQLSTATE: the role lacks a right. */
+const NO_RIGHT = '42501';
+
+const RIGHTS =
+	" The role needs access to the service's data. For a new service it needs CREATEDB (layout 'database'), or CREATE on the database of the URL (layout 'schema').";
+
 /** Errors that say more than that a database cannot be opened. */
 const OWN_REJECTIONS: ReadonlySet<string> = new Set([
 	'FLOTILLA_CONFIGURATION',
@@ -101,6 +112,7 @@ type ServiceConnection = Omit<ConnectionOptions, 'url'>;
 /** Opens the databases of services on one PostgreSQL server. Holds no connections itself. */
 export class PostgresDatabases implements Databases {
 	readonly #options: PostgresOptions;
+	readonly #proxies: Set<string> = new Set();
 
 	/**
 	 * @throws {FlotillaError} `FLOTILLA_CONFIGURATION`: the URL is invalid, or an option is unknown.
@@ -116,14 +128,15 @@ export class PostgresDatabases implements Databases {
 		const { declaration = {}, limits = defaultLimits } = options;
 		rejectSqlite(name, declaration);
 		const servers = serversOf(this.#options.url, 'url', name);
-		const { place } = this.#placesOf(name);
-		const plain = this.#connectionTo(name, place, limits);
+		const physicalName = this.#physicalName(name);
 		try {
+			const place = await this.#placeOf(name, servers);
+			const plain = this.#connectionTo(name, place, limits);
 			const schemas = this.#schemasIn(name, place);
 			const connection = await prepare(servers, plain, { schemas, declaration });
 			return await ServerDatabase.open(this.#clientOptions(servers, connection, options));
 		} catch (error) {
-			throw unavailable(plain.physicalName, servers, error);
+			throw unavailable(physicalName, servers, error);
 		}
 	}
 
@@ -142,6 +155,7 @@ export class PostgresDatabases implements Databases {
 		const primary = {
 			...connection,
 			poolSize: connectionsMax + 1,
+			siblings: new Set<PostgresConnection>(),
 			connectListener: direct && (() => connectTo(direct, connection)),
 		};
 		return {
@@ -166,15 +180,17 @@ export class PostgresDatabases implements Databases {
 
 	async inspect(name: string, declaration: DatabaseDeclaration = {}): Promise<DatabaseInspection> {
 		rejectSqlite(name, declaration);
-		const places = this.#placesOf(name);
+		const physicalName = this.#physicalName(name);
 		const servers = serversOf(this.#options.url, 'url', name);
 		const connect = (place: Place) =>
 			connectUnlessMissing(servers, this.#connectionTo(name, place, defaultLimits));
 		const schemasIn = (place: Place) => this.#schemasIn(name, place);
 		try {
-			return await inspect({ ...places, servers, connect, schemasIn });
+			const place = await this.#placeOf(name, servers);
+			const other = 'schema' in place ? { database: physicalName } : { schema: physicalName };
+			return await inspect({ place, other, servers, connect, schemasIn });
 		} catch (error) {
-			throw unavailable(this.#physicalName(name), servers, error);
+			throw unavailable(physicalName, servers, error);
 		}
 	}
 
@@ -184,7 +200,7 @@ export class PostgresDatabases implements Databases {
 		const capacities: ServerCapacity[] = [];
 		for (const [address, sharing] of Map.groupBy(all, ({ servers }) => servers.addresses)) {
 			const { name, servers } = sharing[0] as (typeof all)[number];
-			const own = this.#connectionTo(name, this.#placesOf(name).place, defaultLimits);
+			const own = this.#connectionTo(name, this.#configuredPlace(name), defaultLimits);
 			// The role may have no access to the database of the URL.
 			const connection = await connectTo(servers, administrative(own)).catch(() =>
 				connectTo(servers, own),
@@ -200,13 +216,24 @@ export class PostgresDatabases implements Databases {
 		return capacities;
 	}
 
-	/** The place of a service in the configured layout, and in the other one. */
-	#placesOf(name: string): { readonly place: Place; readonly other: Place } {
-		const database = { database: this.#physicalName(name) };
-		const schema = { schema: this.#physicalName(name) };
+	#configuredPlace(name: string): Place {
+		const physicalName = this.#physicalName(name);
 		return this.#options.layout === 'schema'
-			? { place: schema, other: database }
-			: { place: database, other: schema };
+			? { schema: physicalName }
+			: { database: physicalName };
+	}
+
+	async #placeOf(service: string, servers: Servers): Promise<Place> {
+		const place = this.#configuredPlace(service);
+		if (this.#options.layout !== undefined) return place;
+		const own = this.#connectionTo(service, place, defaultLimits);
+		return choosePlace({
+			service,
+			name: own.physicalName,
+			connectToUrl: () => connectTo(servers, administrative(own)),
+			connectToOwn: () => connectTo(servers, own),
+			schemasIn: (one) => this.#schemasIn(service, one),
+		});
 	}
 
 	#schemasIn(name: string, place: Place): PlatformSchemas {
@@ -221,6 +248,7 @@ export class PostgresDatabases implements Databases {
 			physicalName: this.#physicalName(name),
 			statementTimeoutMs: limits.statementTimeoutMs,
 			texts: new StatementTexts(),
+			proxies: this.#proxies,
 			...place,
 		};
 	}
@@ -263,10 +291,12 @@ async function prepare(
 ): Promise<ServiceConnection> {
 	const serviceSchema = schemaOf(declaration);
 	// A portable service needs text to sort and change to lower case as in SQLite.
-	const locale = serviceSchema === undefined ? "lc_collate 'C' lc_ctype 'C'" : '';
+	const locale =
+		serviceSchema === undefined ? "locale_provider libc lc_collate 'C' lc_ctype 'C'" : '';
 	const existing = await connectUnlessMissing(servers, plain);
 	if (existing === undefined) await rejectIgnoredTables(servers, plain, declaration);
 	const connection = existing ?? (await makeAndConnect(servers, plain, locale));
+	let isInOrder: boolean;
 	try {
 		const found = await findPlatformSchema(connection, schemas);
 		if (serviceSchema !== undefined) {
@@ -287,6 +317,9 @@ async function prepare(
 		}
 		if (found !== undefined && (await isSeparate(connection, found, schemas)))
 			throw wasDeclared(plain.name);
+		isInOrder = await hasByteOrder(connection);
+		const areOwn = found !== undefined && declaration.baseline === undefined;
+		if (!isInOrder) await convertColumns(connection, { service: plain.name, areOwn });
 	} finally {
 		await connection.close();
 	}
@@ -299,7 +332,7 @@ async function prepare(
 			`do $$ begin if to_regnamespace('${schema}') is null then create schema "${schema}"; end if; end $$`,
 		);
 	}
-	return plain;
+	return isInOrder ? plain : { ...plain, texts: new StatementTexts(inByteOrder) };
 }
 
 function wasDeclared(name: string): FlotillaError {
@@ -394,7 +427,10 @@ function checkOptions(options: PostgresOptions): void {
 		prefix: true,
 		random: true,
 	});
-	const { url, replicaUrl, listenUrl, prefix = '' } = options;
+	const { url, replicaUrl, listenUrl, layout, prefix = '' } = options;
+	if (layout !== undefined && layout !== 'database' && layout !== 'schema') {
+		throw new TypeError(`a layout is 'database' or 'schema', unlike ${layout}`);
+	}
 	serversOf(url, 'url', '');
 	if (replicaUrl !== undefined) serversOf(replicaUrl, 'replicaUrl', '');
 	if (listenUrl !== undefined) serversOf(listenUrl, 'listenUrl', '');
@@ -411,7 +447,7 @@ function unavailable(database: string, servers: Servers, error: unknown): Flotil
 	const reason = cause instanceof AggregateError ? cause.errors[0] : cause;
 	return new FlotillaError(
 		'FLOTILLA_DATABASE_UNAVAILABLE',
-		`Database ${database} at ${servers.addresses} cannot be opened: ${reasonOf(reason)}.`,
+		`Database ${database} at ${servers.addresses} cannot be opened: ${reasonOf(reason)}.${codeOf(error) === NO_RIGHT ? RIGHTS : ''}`,
 		{ details: { database }, cause },
 	);
 }

@@ -1,0 +1,117 @@
+// A portable service sorts text by its bytes, and only ASCII has case, as in SQLite. A database that Flotilla has not created may
+// have another locale, and no setting of a session replaces it. There the service's SQL names the collation "C": on each column,
+// from which expressions inherit it, and on the expressions that have no column to inherit it from.
+
+import {
+	afterPhrase,
+	beginsWith,
+	hasPhrase,
+	isSyntax,
+	itemsAt,
+	splitScript,
+	type Token,
+} from 'flotilla/engine';
+
+const COLLATE = ' collate "C"';
+const TEXT = 'text|varchar|char|character';
+
+/** After these words, `lower (` begins the columns of a table or the parameters of a function. */
+const BEFORE_NAME = 'into|table|exists|references|view|with|function|.';
+
+interface Insertion {
+	readonly at: number;
+	readonly text: string;
+}
+
+/**
+ * Returns a statement or a script whose text has the collation "C". Keeps any collation that it names itself.
+ *
+ * @param declaredTypes The type of each parameter, or 0 if the server infers it.
+ */
+export function inByteOrder(sql: string, declaredTypes: readonly number[] = []): string {
+	const insertions = splitScript(sql, 'postgres').flatMap(({ tokens }) => [
+		...(hasPhrase(tokens, 'collate') ? [] : inExpressions(tokens, declaredTypes)),
+		...inColumns(tokens),
+	]);
+	let [result, from] = ['', 0];
+	for (const { at, text } of insertions.sort((one, other) => one.at - other.at)) {
+		result += sql.slice(from, at) + text;
+		from = at;
+	}
+	return result + sql.slice(from);
+}
+
+function* inColumns(tokens: readonly Token[]): Iterable<Insertion> {
+	for (const item of columnDefinitions(tokens)) {
+		if (hasPhrase(item, 'collate')) continue;
+		const using = beginsWith(item, 'alter') ? item.findIndex((one) => isSyntax(one, 'using')) : -1;
+		yield { at: (item.at(using === -1 ? -1 : using - 1) as Token).end, text: COLLATE };
+	}
+}
+
+/** The parts of CREATE TABLE and ALTER TABLE that give a column a type of text. */
+function columnDefinitions(tokens: readonly Token[]): readonly (readonly Token[])[] {
+	const afterName = (phrase: string): number => {
+		const at = afterPhrase(tokens, 0, `${phrase} _`);
+		return at !== -1 && isSyntax(tokens[at], '.') ? at + 2 : at;
+	};
+	const created = afterName('create temp|temporary|unlogged? table if? not? exists?');
+	if (isSyntax(tokens[created], '(')) {
+		return itemsAt(tokens, created + 1).filter(
+			(item) => beginsWith(item, `_ ${TEXT}`) && !beginsWith(item, 'constraint|like'),
+		);
+	}
+	const altered = afterName('alter table if? exists? only?');
+	if (altered === -1) return [];
+	return itemsAt(tokens, altered).filter(
+		(item) =>
+			beginsWith(item, `alter column? _ set? data? type ${TEXT}`) ||
+			(beginsWith(item, `add column? if? not? exists? _ ${TEXT}`) &&
+				!beginsWith(item, 'add constraint')),
+	);
+}
+
+function* inExpressions(
+	tokens: readonly Token[],
+	declaredTypes: readonly number[],
+): Iterable<Insertion> {
+	// The server drops the collation of a constant that turns out to be no text, but rejects it once it knows the type.
+	const hasNoTypeYet = (token: Token | undefined): token is Token =>
+		token?.kind === 'string' ||
+		(token?.kind === 'parameter' &&
+			declaredTypes[Number(token.value.slice(1)) - 1] === 0 &&
+			!tokens.some((other) => other !== token && isSyntax(other, token.value)));
+	for (const [at, token] of tokens.entries()) {
+		const isAfter = (phrase: string): boolean => afterPhrase(tokens, at - 1, phrase) !== -1;
+		if (afterPhrase(tokens, at, 'lower|upper (') !== -1 && !isAfter(BEFORE_NAME)) {
+			const [argument = []] = itemsAt(tokens, at + 2);
+			yield* around(argument[0], argument.at(-1), `)${COLLATE}`);
+		} else if (afterPhrase(tokens, at, 'cast (') !== -1) {
+			const [inside = []] = itemsAt(tokens, at + 2);
+			if (beginsWith(inside.slice(-2), 'as text'))
+				yield* around(token, tokens[at + 2 + inside.length]);
+		} else if (isSyntax(token, 'values') && isAfter('(')) {
+			const values = itemsAt(tokens, at + 1).flatMap((row) => itemsAt(row, 1));
+			for (const [only, more] of values) if (!more && hasNoTypeYet(only)) yield* around(only, only);
+		} else if (isAfter('->>|then|else') || (isAfter('<|>|<=|>=') && isConstant(tokens[at - 2]))) {
+			if (hasNoTypeYet(token)) yield* around(token, token);
+		}
+	}
+}
+
+function isConstant(token: Token | undefined): boolean {
+	return token?.kind === 'string' || token?.kind === 'parameter';
+}
+
+/** Encloses tokens in parentheses. Leaves a syntax error as it is. */
+function around(
+	first: Token | undefined,
+	last: Token | undefined,
+	end = `${COLLATE})`,
+): Insertion[] {
+	if (first === undefined || last === undefined) return [];
+	return [
+		{ at: first.start, text: '(' },
+		{ at: last.end, text: end },
+	];
+}

@@ -21,6 +21,8 @@ export interface Release {
 	readonly app: string;
 	readonly image: string;
 	readonly storage: Storage;
+	/** Whether the configuration finds its PostgreSQL server itself. FLOTILLA_DATABASE would replace its options. */
+	readonly hasOwnDatabases: boolean;
 	readonly groups: readonly ProcessGroup[];
 	/** Where the processes send telemetry. With `off`, there is no console either. */
 	readonly telemetry: 'console' | 'configured' | 'off';
@@ -96,6 +98,7 @@ export function releaseOf(
 		...given,
 		app: app.name,
 		storage,
+		hasOwnDatabases: typeof databases === 'object' || typeof databases === 'function',
 		telemetry: telemetryOf(settings),
 		groups,
 		mesh: mesh?.policy,
@@ -157,11 +160,11 @@ export function registryOf(release: Release): string | undefined {
 }
 
 /** Returns the variables that an operator must provide. */
-export function secretsOf({ storage, mesh }: Release): readonly string[] {
+export function secretsOf({ storage, hasOwnDatabases, mesh }: Release): readonly string[] {
 	return [
 		...(mesh ? [] : ['FLOTILLA_FLEET_TOKEN']),
 		'FLOTILLA_ADMIN_TOKEN',
-		...(storage === 'postgres' ? ['FLOTILLA_DATABASE'] : []),
+		...(storage === 'postgres' && !hasOwnDatabases ? ['FLOTILLA_DATABASE'] : []),
 	];
 }
 

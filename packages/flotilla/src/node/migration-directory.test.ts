@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { pathToFileURL } from 'node:url';
+import fc from 'fast-check';
 import { migrationsFrom } from './migration-directory.ts';
 
 function namesIn(files: Readonly<Record<string, string>>): readonly string[] {
@@ -36,6 +37,34 @@ test('a file that undoes another one never runs', () => {
 	assert.deepEqual(namesIn(files), ['1.do.a', '2_b_up', '3_scale_down']);
 });
 
+test('every migration runs in the order of all its numbers, however the directory spells them', () => {
+	const version = fc.array(fc.integer({ min: 1, max: 12 }), { minLength: 1, maxLength: 3 });
+	const migration = fc.record({
+		version,
+		title: fc.constantFrom('a', 'zone', '2fa', 'allow_rollback', 'scale_down', 'undo'),
+		extension: fc.constantFrom('.sql', '.SQL', '.up.sql', '/migration.sql'),
+		undoing: fc.constantFrom(undefined, '.down.sql', '_down.sql', '.rollback.SQL'),
+	});
+	const directory = fc.uniqueArray(migration, { selector: (one) => one.version.join() });
+	const property = fc.property(directory, fc.constantFrom('.', '_', '-'), (migrations, mark) => {
+		const rank = (numbers: readonly number[]) =>
+			numbers.reduce((sum, number, place) => sum + number / 100 ** place, 0);
+		const named = migrations
+			.toSorted((one, other) => rank(one.version) - rank(other.version))
+			.map((one) => ({ ...one, name: `${one.version.join(mark)}_${one.title}` }));
+		const files = named.flatMap(({ name, extension, undoing = extension }) => [
+			[name + extension, ''],
+			[name + undoing, ''],
+		]);
+		assert.deepEqual(
+			namesIn(Object.fromEntries(files)),
+			named.map(({ name }) => name),
+		);
+	});
+	fc.assert(property, { seed: 1, numRuns: 100 });
+	assert.deepEqual(namesIn({ '1_part10.sql': '', '1_part9.sql': '' }), ['1_part9', '1_part10']);
+});
+
 test('the journal of drizzle-kit decides the order', () => {
 	const files = { ...journal('0001_b', '0001_a'), '0001_a.sql': '', '0001_b.sql': '' };
 	assert.deepEqual(namesIn(files), ['0001_b', '0001_a']);
@@ -46,6 +75,7 @@ test('a directory for each migration gives it its name', () => {
 		'20260102000000_b/migration.sql': '',
 		'0_init/migration.sql': '',
 		'0_init/snapshot.json': '',
+		'0_init/down.sql': '',
 		'migration_lock.toml': '',
 	};
 	assert.deepEqual(namesIn(files), ['0_init', '20260102000000_b']);
@@ -57,6 +87,10 @@ test('no file is skipped without a word', () => {
 		[{ '1_a/up.sql': '' }, /1_a\/migration.sql/],
 		[{ ...journal(), '1_a.sql': '' }, /does not list '1_a'/],
 		[journal('1_a'), /1_a.sql is missing/],
+		[{ '1_a.sql': '', '2_b.ts': '' }, /'2_b.ts' has a number, but only .sql files can run/],
+		[{ '1_a/migration.sql': '', '1_a/seed.sql': '' }, /'1_a\/seed.sql' would not run/],
+		[{ '1_a.sql': '', '2_b.down.sql': '' }, /'2_b.down' undoes a migration that is missing/],
+		[{ '1_a.sql': '', '1_allow_rollback.sql': '' }, /'1_allow_rollback' has the number of '1_a'/],
 	] as const) {
 		assert.throws(() => namesIn(files), { code: 'FLOTILLA_SERVICE_INVALID', message });
 	}

@@ -5,6 +5,7 @@ import { fileURLToPath } from 'node:url';
 import type { Migration } from '../database/migration.ts';
 import { migrationsOfFile } from '../database/migration-file.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
+import { inNumericOrder, isUndoName, numbersOf, withoutUndoFiles } from './migration-names.ts';
 
 interface MigrationFile {
 	readonly name: string;
@@ -13,7 +14,7 @@ interface MigrationFile {
 
 /**
  * Reads the migrations of a directory, at once. It may have one of these layouts:
- * - `0001_name.sql` or `0001_name.up.sql`, in the order of their numbers.
+ * - `0001_name.sql` or `0001_name.up.sql`, in the order of all their numbers: `1.2` precedes `1.10`.
  * - `0001_name/migration.sql`, as Prisma Migrate and drizzle-kit 1 write them.
  * - The files that `meta/_journal.json` lists, as earlier versions of drizzle-kit write them.
  *
@@ -21,7 +22,8 @@ interface MigrationFile {
  * out. A file that cannot run in one transaction becomes several migrations: `NAME (part 1)` and so on, then `NAME`.
  *
  * @param directory Usually `new URL('../migrations', import.meta.url)`. A string is a path.
- * @throws {FlotillaError} `FLOTILLA_SERVICE_INVALID`: the directory cannot be read, or a file has no place in the order.
+ * @throws {FlotillaError} `FLOTILLA_SERVICE_INVALID`: the directory cannot be read, a file has no place in the order, or a
+ *   numbered entry would not run.
  */
 export function migrationsFrom(directory: URL | string): readonly Migration[] {
 	const path = typeof directory === 'string' ? resolve(directory) : fileURLToPath(directory);
@@ -36,7 +38,7 @@ export function migrationsFrom(directory: URL | string): readonly Migration[] {
 }
 
 function filesIn(directory: string): readonly MigrationFile[] {
-	const files = withoutUndoing(
+	const files = withoutUndoFiles(
 		readdirSync(directory).flatMap((entry) => fileOf(directory, entry) ?? []),
 	);
 	const journal = join(directory, 'meta', '_journal.json');
@@ -45,22 +47,25 @@ function filesIn(directory: string): readonly MigrationFile[] {
 
 function fileOf(directory: string, entry: string): MigrationFile | undefined {
 	const path = join(directory, entry);
-	if (entry.startsWith('.') || entry.endsWith('.down.sql')) return undefined;
-	if (entry.endsWith('.sql')) return { name: entry.replace(/(?:\.up)?\.sql$/, ''), path };
+	if (entry.startsWith('.')) return undefined;
+	if (/\.sql$/i.test(entry)) return { name: entry.replace(/(?:\.up)?\.sql$/i, ''), path };
+	const isNumbered = numbersOf(entry).length > 0;
+	if (!statSync(path).isDirectory()) {
+		if (!isNumbered) return undefined;
+		throw new Error(
+			`'${entry}' has a number, but only .sql files can run. Convert it, or move it away`,
+		);
+	}
 	const inner = join(path, 'migration.sql');
-	const isMigration = statSync(path).isDirectory() && (/^\d/.test(entry) || existsSync(inner));
-	return isMigration ? { name: entry, path: inner } : undefined;
-}
-
-/** Leaves out the file that undoes another one with its number: `1.undo.a.sql`, `1_a_down.sql`. */
-function withoutUndoing(files: readonly MigrationFile[]): readonly MigrationFile[] {
-	const numberOf = ({ name }: MigrationFile) => /^\d+/.exec(name)?.[0];
-	const undoes = ({ name }: MigrationFile) =>
-		/\.undo\b|[._-](?:down|undo|rollback|revert)$/i.test(name);
-	return files.filter(
-		(file) =>
-			!undoes(file) || !files.some((one) => !undoes(one) && numberOf(one) === numberOf(file)),
+	if (!existsSync(inner)) return isNumbered ? { name: entry, path: inner } : undefined;
+	const other = readdirSync(path).find(
+		(name) =>
+			/^[^.].*\.sql$/i.test(name) &&
+			name !== 'migration.sql' &&
+			!isUndoName(name.slice(0, -'.sql'.length)),
 	);
+	if (other === undefined) return { name: entry, path: inner };
+	throw new Error(`'${entry}/${other}' would not run. Add it to migration.sql, or move it away`);
 }
 
 function inJournalOrder(
@@ -79,15 +84,6 @@ function inJournalOrder(
 		if (file !== undefined) return file;
 		throw new Error(`meta/_journal.json lists '${tag}', but ${tag}.sql is missing`);
 	});
-}
-
-function inNumericOrder(files: readonly MigrationFile[]): readonly MigrationFile[] {
-	const numbered = files.map((file) => {
-		const [digits] = /^\d+/.exec(file.name) ?? [];
-		if (digits !== undefined) return { ...file, number: BigInt(digits) };
-		throw new Error(`'${file.name}' has no place in the order. Begin its name with a number`);
-	});
-	return numbered.sort((a, b) => Number(a.number - b.number) || (a.name < b.name ? -1 : 1));
 }
 
 function textOf(path: string): string {

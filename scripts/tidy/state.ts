@@ -25,6 +25,8 @@ const ALLOWED: Readonly<Record<string, string>> = {
 	'packages/flotilla/src/database/sql.ts listStrings': 'a pure function of a length, kept',
 	'packages/flotilla/src/database/migration-steps.ts knownTexts':
 		'a pure function of a migration, kept',
+	'packages/flotilla/src/database/merged-columns.ts known': 'a pure function of migrations, kept',
+	'packages/flotilla/src/database/table-rebuild.ts known': 'a pure function of a migration, kept',
 	'packages/flotilla/src/call/error-makers.ts made': 'a pure function of an operation, kept',
 };
 

@@ -15,3 +15,11 @@ export const Tickets = contract('tickets', {
 	version: 1,
 	commands: { draw: { input: Text, output: Id } },
 });
+
+export const Chats = contract('chats', {
+	version: 1,
+	commands: {
+		/** Returns the messages that are left. */
+		remove: { input: z.object({ id: z.string() }), output: z.array(z.string()) },
+	},
+});

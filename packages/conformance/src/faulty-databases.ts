@@ -44,7 +44,7 @@ export class FaultyDatabases implements Databases {
 			prepare: (id, work, limit) => database.prepare(id, work, limit),
 			decide: (id, outcome) => database.decide(id, outcome),
 			prepared: () => database.prepared(),
-			exclusive: (work) => database.exclusive(work),
+			exclusive: (work, options) => database.exclusive(work, options),
 			notify: (message) => database.notify(message),
 			onNotify: (listener) => database.onNotify(listener),
 			close: () => database.close(),

@@ -30,6 +30,7 @@ export { singleStatement } from './database/single-statement.ts';
 // SQLite, for hosts that provide their own connections.
 export { clearSqlTemplates } from './database/sql-templates.ts';
 export { makeDurable } from './database/sqlite/durability.ts';
+export { enforceForeignKeys } from './database/sqlite/foreign-keys.ts';
 export type {
 	ChangesetConnection,
 	SqliteConnection,
@@ -69,6 +70,7 @@ export type {
 	DatabaseInspection,
 	Databases,
 	Dialect,
+	ExclusiveOptions,
 	Isolation,
 	OpenDatabaseOptions,
 	PreparedTransaction,

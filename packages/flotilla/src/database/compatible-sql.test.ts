@@ -2,6 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { incompatibleStatement } from './compatible-sql.ts';
 
+const dialectOf = (sql: string) => (sql.includes('`') ? 'sqlite' : 'postgres');
+
 const additions = [
 	'create table notes (id text primary key)',
 	'-- more\nCREATE TABLE IF NOT EXISTS notes (id text);\n\n',
@@ -60,6 +62,8 @@ const others = [
 	'delete from notes',
 	'create trigger t after insert on notes begin select 1; end',
 	'select 1',
+	'alter table notes add column topic text not null references topics on delete set default',
+	'/* /* /* */ */ */ drop table notes',
 	'create table "Notes" (id text); create unique index one on "notes" (id)',
 	'create table "A" (id text); alter table "B" add column size bigint not null',
 	'create table notes (id text); create unique index one on "other"."notes" (id)',
@@ -70,12 +74,12 @@ const others = [
 
 for (const sql of additions) {
 	test(`running versions can live with: ${sql}`, () => {
-		assert.equal(incompatibleStatement(sql), undefined);
+		assert.equal(incompatibleStatement(sql, dialectOf(sql)), undefined);
 	});
 }
 
 for (const sql of others) {
 	test(`running versions may not bear: ${sql}`, () => {
-		assert.notEqual(incompatibleStatement(sql), undefined);
+		assert.notEqual(incompatibleStatement(sql, dialectOf(sql)), undefined);
 	});
 }

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { createdTables } from './created-tables.ts';
 
 function after(...scripts: string[]): readonly string[] {
-	return createdTables(scripts, 'public').map(
+	return createdTables(scripts, 'postgres', 'public').map(
 		({ schema = '', name, columns }) => `${schema}.${name}: ${[...columns].join(' ')}`,
 	);
 }
@@ -21,7 +21,12 @@ test('later migrations add, drop, rename and move', () => {
 		'create table a (x text, y text); create table b (x text); create table c (x text); create table d (x text)',
 		'alter table only a add column z text, drop column y, add constraint k unique (x), drop constraint j',
 		'alter table a rename x to w; alter table a rename to "A"; alter table d set schema old',
-		'drop table if exists b, public.c cascade; create table `e` (`x` text)',
+		'drop table if exists b, public.c cascade; create table "e" ("x" text)',
 	);
 	assert.deepEqual(tables, ['.A: z w', 'old.d: x', '.e: x']);
+});
+
+test("SQLite's quotes are names", () => {
+	const [table] = createdTables(["create table `a` ([it's] text, `b;` text)"], 'sqlite');
+	assert.deepEqual([table?.name, ...(table?.columns ?? [])], ['a', "it's", 'b;']);
 });

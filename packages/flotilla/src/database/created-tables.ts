@@ -1,4 +1,8 @@
-import { statementsOf, withPlainNames } from './portable-sql.ts';
+import type { Dialect } from '../host/database.ts';
+import type { QualifiedName } from '../sql/cursor.ts';
+import { nameAfter, nameAt, type PlacedName, statementsIn } from '../sql/ddl.ts';
+import type { Token } from '../sql/lexer.ts';
+import { afterPhrase, beginsWith, isSyntax, itemsAt, nameOf } from '../sql/tokens.ts';
 
 /** A table that migrations leave. Names are as PostgreSQL stores them. */
 export interface CreatedTable {
@@ -8,102 +12,79 @@ export interface CreatedTable {
 	readonly columns: Set<string>;
 }
 
-const TABLE = '(?:([\\w$]+)\\.)?([\\w$]+)';
-const CREATE = new RegExp(`^create (?:unlogged )?table (?:if not exists )?${TABLE} ?(.*)$`);
-const ALTER = new RegExp(`^alter table (?:if exists )?(?:only )?${TABLE} (.*)$`);
-const DROP = /^drop table (?:if exists )?(.*?)(?: cascade| restrict)?$/;
-
 /** These words begin a constraint instead of a column. */
-const NO_COLUMN = '(?!(?:constraint|unique|primary|foreign|check|exclude|like)\\b)';
-const COLUMN = new RegExp(`^${NO_COLUMN}([\\w$]+)`);
-const ADD_COLUMN = new RegExp(`^add (?:column )?(?:if not exists )?${NO_COLUMN}([\\w$]+)`);
-const DROP_COLUMN = /^drop (?:column )?(?:if exists )?([\w$]+)/;
-const RENAME_COLUMN = /^rename (?:column )?([\w$]+) to ([\w$]+)$/;
-const MOVE = /^(?:set schema ([\w$]+)|rename to ([\w$]+))$/;
+const NO_COLUMN = 'constraint|unique|primary|foreign|check|exclude|like';
 
 /**
- * Lists the tables and columns that exist after some scripts. Matches patterns instead of parsing SQL, so it misses
- * the effects of functions and `do` blocks.
+ * Lists the tables and columns that exist after some scripts. It misses the effects of functions and `do` blocks.
  *
  * @param ownSchema The schema in which they run.
  */
 export function createdTables(
 	scripts: readonly string[],
+	dialect: Dialect,
 	ownSchema?: string,
 ): readonly CreatedTable[] {
 	const tables = new Tables(ownSchema);
-	for (const statement of scripts.flatMap(statementsOf)) tables.apply(statement);
+	for (const script of scripts) {
+		for (const { tokens } of statementsIn(script, dialect)) tables.apply(tokens);
+	}
 	return tables.all;
 }
 
 class Tables {
 	all: readonly CreatedTable[] = [];
 	readonly #ownSchema: string | undefined;
-	/** The quoted names, each of which stands in a statement as `$INDEX`. */
-	readonly #quoted: string[] = [];
 
 	constructor(ownSchema: string | undefined) {
 		this.#ownSchema = ownSchema;
 	}
 
-	apply(statement: string): void {
-		const code = withPlainNames(statement, (name) => `$${this.#quoted.push(name) - 1}`)
-			.replaceAll(/\s+/g, ' ')
-			.trim()
-			.toLowerCase();
-		const [created, altered, dropped] = [CREATE, ALTER, DROP].map((one) => one.exec(code));
-		if (created) this.#create(created);
-		if (altered) for (const change of itemsOf(altered[3] ?? '')) this.#alter(altered, change);
-		for (const item of itemsOf(dropped?.[1] ?? '')) {
-			const table = this.#find(new RegExp(TABLE).exec(item) ?? []);
-			this.all = this.all.filter((one) => one !== table);
-		}
+	apply(tokens: readonly Token[]): void {
+		const created = nameAfter(tokens, 'create unlogged? table');
+		if (created) this.#create(created, tokens);
+		const altered = nameAfter(tokens, 'alter table');
+		if (altered) for (const change of itemsAt(tokens, altered.next)) this.#alter(altered, change);
+		const dropped = nameAfter(tokens, 'drop table');
+		if (dropped) for (const item of itemsAt(tokens, dropped.at)) this.#drop(nameAt(item, 0));
 	}
 
-	#create(match: readonly (string | undefined)[]): void {
-		if (this.#find(match) !== undefined) return;
-		const definition = match[3] ?? '';
-		const items = definition.startsWith('(') ? itemsOf(definition.slice(1)) : [];
-		const columns = items.flatMap((item) => COLUMN.exec(item)?.[1] ?? []);
-		const table = { ...this.#identify(match), columns: new Set(columns.map(this.#nameOf)) };
-		this.all = [...this.all, table];
-	}
-
-	#alter(match: readonly (string | undefined)[], change: string): void {
-		const table = this.#find(match);
-		if (table === undefined) return;
-		const [, from, to] = RENAME_COLUMN.exec(change) ?? [];
-		const removed = from ?? DROP_COLUMN.exec(change)?.[1];
-		const added = to ?? ADD_COLUMN.exec(change)?.[1];
-		if (removed !== undefined) table.columns.delete(this.#nameOf(removed));
-		if (added !== undefined) table.columns.add(this.#nameOf(added));
-		const [, schema = match[1], name = match[2]] = MOVE.exec(change) ?? [];
-		this.all = this.all.map((one) =>
-			one === table ? { ...one, ...this.#identify(['', schema, name]) } : one,
+	#create(table: PlacedName, tokens: readonly Token[]): void {
+		if (this.#find(table) !== undefined) return;
+		const items = isSyntax(tokens[table.next], '(') ? itemsAt(tokens, table.next + 1) : [];
+		const columns = items.flatMap((item) =>
+			beginsWith(item, NO_COLUMN) ? [] : (nameOf(item[0]) ?? []),
 		);
+		this.all = [...this.all, { ...this.#identify(table), columns: new Set(columns) }];
 	}
 
-	#find(match: readonly (string | undefined)[]): CreatedTable | undefined {
-		const { schema, name } = this.#identify(match);
+	#alter(altered: QualifiedName, change: readonly Token[]): void {
+		const table = this.#find(altered);
+		if (table === undefined || beginsWith(change, `add|drop|rename ${NO_COLUMN}`)) return;
+		const wordAfter = (phrase: string) => nameOf(change[afterPhrase(change, 0, phrase)]);
+		const renamed = wordAfter('rename column? _ to');
+		const removed = nameAfter(change, renamed === undefined ? 'drop column?' : 'rename column?');
+		const added = renamed ?? nameAfter(change, 'add column?')?.name;
+		if (removed !== undefined) table.columns.delete(removed.name);
+		if (added !== undefined) table.columns.add(added);
+		const moved = this.#identify({
+			schema: wordAfter('set schema') ?? altered.schema,
+			name: wordAfter('rename to') ?? altered.name,
+		});
+		this.all = this.all.map((one) => (one === table ? { ...one, ...moved } : one));
+	}
+
+	#drop(dropped: QualifiedName | undefined): void {
+		const table = dropped && this.#find(dropped);
+		this.all = this.all.filter((one) => one !== table);
+	}
+
+	#find(table: QualifiedName): CreatedTable | undefined {
+		const { schema, name } = this.#identify(table);
 		return this.all.find((one) => one.schema === schema && one.name === name);
 	}
 
-	#identify([, schemaWord, word = '']: readonly (string | undefined)[]): Omit<
-		CreatedTable,
-		'columns'
-	> {
-		const schema = schemaWord && this.#nameOf(schemaWord);
-		return { schema: schema === this.#ownSchema ? undefined : schema, name: this.#nameOf(word) };
+	#identify({ schema, name }: QualifiedName): QualifiedName {
+		return { schema: schema === this.#ownSchema ? undefined : schema, name };
 	}
-
-	readonly #nameOf = (word: string): string =>
-		word.startsWith('$') ? (this.#quoted[Number(word.slice(1))] ?? word) : word;
-}
-
-/** Splits a list at its own commas. An unmatched closing parenthesis ends it. */
-function itemsOf(list: string): readonly string[] {
-	const flat = list.replaceAll(/\([^()]*\)|\[[^[\]]*\]/g, ' ');
-	if (flat !== list) return itemsOf(flat);
-	const [own = ''] = list.split(')');
-	return own.split(',').map((item) => item.trim());
 }

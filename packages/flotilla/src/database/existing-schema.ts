@@ -2,6 +2,8 @@
 
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import type { Database, SqlSession } from '../host/database.ts';
+import { containsPhrase } from '../sql/ddl.ts';
+import { tokenize } from '../sql/lexer.ts';
 import { type CreatedTable, createdTables } from './created-tables.ts';
 import type { MigrationPlan, Step } from './migration-steps.ts';
 import { schemaOf } from './service-schema.ts';
@@ -33,6 +35,7 @@ export async function baselinedSteps(
 	const schema = schemaOf(plan.declaration);
 	const tables = createdTables(
 		covered.map((step) => step.sql),
+		database.dialect,
 		schema,
 	);
 	const subject = `The baseline '${baseline}' of '${database.name}'`;
@@ -89,7 +92,7 @@ async function columnsOf(
 export async function checkManagedSchema(database: Database, plan: MigrationPlan): Promise<void> {
 	const schema = schemaOf(plan.declaration);
 	const scripts = plan.service.map(({ sql }) => (typeof sql === 'string' ? sql : sql.postgres));
-	const tables = createdTables(scripts, schema);
+	const tables = createdTables(scripts, 'postgres', schema);
 	for (const table of tables) {
 		const columns = await database.snapshot((session) =>
 			columnsOf(session, database, { ...table, schema: table.schema ?? schema }),
@@ -98,7 +101,8 @@ export async function checkManagedSchema(database: Database, plan: MigrationPlan
 	}
 	if (tables.length === 0) {
 		// `drizzle-kit pull` writes its migration into a comment.
-		if (!scripts.some((script) => /\bcreate\s+table\b/i.test(script))) return;
+		if (!scripts.some((script) => containsPhrase(tokenize(script, 'postgres'), 'create table')))
+			return;
 		const any = sql`select from pg_tables where schemaname = ${schema} limit 1`;
 		if ((await database.snapshot((session) => session.query(any))).rows.length > 0) return;
 	}

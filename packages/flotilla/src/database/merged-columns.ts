@@ -1,7 +1,10 @@
-const ADD_COLUMN = /^alter table (\w+) add column ([^;]+);/gm;
+import { statementsIn } from '../sql/ddl.ts';
+import type { Token } from '../sql/lexer.ts';
+import { type Replacement, replaced } from '../sql/script.ts';
+import { beginsWith, itemsAt } from '../sql/tokens.ts';
 
-/** The end of the last column in the platform's `create table`: a constraint of the table, or the closing parenthesis. */
-const END_OF_COLUMNS = /,\s*(?:primary key|unique|check)\s*\(|\s*\)(?: without rowid)?;/;
+/** By the joined scripts. All services, and all runs of a simulation, merge the same few lists. */
+const known = new Map<string, readonly string[]>();
 
 /**
  * Moves each column that a script adds into the `create table` of an earlier script. SQLite parses its whole schema again
@@ -9,21 +12,45 @@ const END_OF_COLUMNS = /,\s*(?:primary key|unique|check)\s*\(|\s*\)(?: without r
  * their tables come out the same.
  */
 export function withColumnsMerged(scripts: readonly string[]): readonly string[] {
-	const merged: string[] = [];
-	for (const script of scripts) {
-		const rest = script.replaceAll(ADD_COLUMN, (statement, table: string, column: string) => {
-			const head = `create table ${table} (`;
-			const index = merged.findLastIndex((earlier) => earlier.includes(head));
-			const creating = merged[index];
-			if (creating === undefined) return statement;
-			const start = creating.indexOf(head);
-			const length = creating.slice(start).search(END_OF_COLUMNS);
-			if (length === -1) return statement;
-			const end = start + length;
-			merged[index] = `${creating.slice(0, end)}, ${column}${creating.slice(end)}`;
-			return '';
-		});
-		merged.push(rest);
-	}
+	const key = JSON.stringify(scripts);
+	const merged = known.get(key) ?? merge(scripts);
+	known.set(key, merged);
 	return merged;
+}
+
+/** The end of the last column of a table, and the changes of the script that creates it. */
+interface Creation {
+	readonly end: number;
+	readonly changes: Replacement[];
+}
+
+function merge(scripts: readonly string[]): readonly string[] {
+	const creations = new Map<string | undefined, Creation>();
+	const edits = scripts.map((script) => {
+		const changes: Replacement[] = [];
+		for (const { text, start, tokens } of statementsIn(script, 'sqlite')) {
+			const table = tokens[2]?.value;
+			if (beginsWith(tokens, 'create table _ ('))
+				creations.set(table, { end: endOfColumns(tokens), changes });
+			const creation = creations.get(table);
+			if (!beginsWith(tokens, 'alter table _ add column') || creation === undefined) continue;
+			const column = script.slice(tokens[5]?.start, tokens.at(-1)?.end);
+			creation.changes.push({ start: creation.end, end: creation.end, text: `, ${column}` });
+			changes.push({ start: tokens[0]?.start ?? start, end: start + text.length, text: '' });
+		}
+		return { script, changes };
+	});
+	return edits.map(({ script, changes }) =>
+		replaced(
+			script,
+			changes.sort((one, other) => one.start - other.start),
+		),
+	);
+}
+
+function endOfColumns(creation: readonly Token[]): number {
+	const last = itemsAt(creation, 4).findLast(
+		(item) => !beginsWith(item, 'primary|unique|check|foreign|constraint'),
+	);
+	return last?.at(-1)?.end ?? 0;
 }

@@ -9,6 +9,7 @@ import { baselinedSteps, checkManagedSchema } from './existing-schema.ts';
 import { withColumnsMerged } from './merged-columns.ts';
 import { scriptRunner } from './migration-scripts.ts';
 import {
+	addsEnumValue,
 	examine,
 	isCompatibleStep,
 	type MigrationPlan,
@@ -18,14 +19,19 @@ import {
 } from './migration-steps.ts';
 import { type MigrationWaitOptions, MigrationWaits } from './migration-waits.ts';
 import { runNonTransactional } from './non-transactional.ts';
-import { withoutComments } from './portable-sql.ts';
 import { separateReads } from './single-statement.ts';
 import { sql } from './sql.ts';
+import { type ForeignKeyPlan, planForeignKeys } from './table-rebuild.ts';
 
 interface Target {
 	readonly database: Database;
 	readonly plan: MigrationPlan;
 	readonly steps: readonly Step[];
+}
+
+/** A database at the start of a transaction. */
+interface Planned extends Target {
+	readonly foreignKeys: ForeignKeyPlan;
 }
 
 /** A step that must run outside of a transaction. */
@@ -110,6 +116,7 @@ export function migrate(
  * Runs the pending migrations of databases in order. Each database has one transaction, and none commits before the
  * migrations of all have succeeded. On PostgreSQL, a migration with `transaction: false` runs after those before it have
  * committed, one that adds a value to an enum commits before the next, and a database waits only briefly for slower ones.
+ * On SQLite, a table rebuild does not share its transaction with a migration that updates or deletes rows.
  *
  * @throws {FlotillaError} The errors of `checkMigrations`, `FLOTILLA_MIGRATION_FAILED`, or a failure of a database.
  *   With `effect: 'none'`, a rejected migration has left all databases unchanged.
@@ -143,7 +150,7 @@ export async function migrateTogether(
 	} catch (cause) {
 		throw partlyCommitted(
 			cause,
-			'Migrations up to one with `transaction: false` or a new enum value have been committed.',
+			'Migrations up to one with `transaction: false`, a new enum value or a table rebuild have been committed.',
 		);
 	}
 }
@@ -165,14 +172,19 @@ async function applyInTransactions(
 	const { database } = target;
 	const applyRest = () => applyInTransactions(rest, waits, clock);
 	// Usually there are no pending migrations. Then nothing should be written or locked.
-	if ((await pendingSteps(target)).length === 0) return applyRest();
+	const pending = await pendingSteps(target);
+	if (pending.length === 0) return applyRest();
+	const foreignKeys = await planForeignKeys(database, pending);
 	let others: Promise<readonly Interruption[]> = Promise.resolve([]);
-	const own = database.exclusive(async (session) => {
-		const next = await applyPending(session, target, waits, clock);
-		others = applyRest();
-		await (database.shared && rest.length > 0 ? waits.holdLocks(database, others) : others);
-		return next;
-	});
+	const own = database.exclusive(
+		async (session) => {
+			const next = await applyPending(session, { ...target, foreignKeys }, waits, clock);
+			others = applyRest();
+			await (database.shared && rest.length > 0 ? waits.holdLocks(database, others) : others);
+			return next;
+		},
+		{ withoutForeignKeys: !foreignKeys.isEnforced },
+	);
 	// No migration may still run when this function has failed.
 	await own.catch(() => others.catch(() => {}));
 	return [...(await own), ...(await others)];
@@ -181,11 +193,11 @@ async function applyInTransactions(
 /** Applies the steps of one database that fit into the open transaction. */
 async function applyPending(
 	session: ScriptSession,
-	target: Target,
+	target: Planned,
 	waits: MigrationWaits,
 	clock: Clock,
 ): Promise<readonly Interruption[]> {
-	const { database, steps } = target;
+	const { database, steps, foreignKeys } = target;
 	await session.script(`create table if not exists flotilla_migrations (
 			owner text not null, name text not null, ordinal bigint not null, checksum text not null,
 			applied_at_ms bigint not null, compatible bigint, primary key (owner, name))`);
@@ -199,7 +211,7 @@ async function applyPending(
 		pending: pending.filter((step) => !baselined.includes(step)),
 		isNew: pending.length === steps.length,
 	});
-	const scripts = await scriptRunner(session, database, waits);
+	const scripts = await scriptRunner(session, database, { waits, foreignKeys });
 	const run = async (step: Step): Promise<void> => {
 		if (step.sql.trim() !== '') await rejecting(database, step, scripts.run(step));
 	};
@@ -226,10 +238,11 @@ function mergedSteps(steps: readonly Step[]): readonly Step[] {
  * a concurrent build would only wait for the transactions of other services.
  */
 function schedule(
-	target: Target,
+	target: Planned,
 	{ pending, isNew }: { readonly pending: readonly Step[]; readonly isNew: boolean },
 ): Schedule {
 	const { openSession } = target.database;
+	if (target.database.dialect === 'sqlite') return untilOtherForeignKeys(target, pending);
 	if (openSession === undefined) return untilNewEnumValue({ now: pending, next: [] });
 	const indexes = pending.filter(({ owner, transaction }) => owner === 'flotilla' && !transaction);
 	const ordered = isNew
@@ -241,12 +254,19 @@ function schedule(
 	return untilNewEnumValue({ now, next: [{ ...target, step, openSession }] });
 }
 
-/** PostgreSQL rejects the use of an enum value in the transaction that adds it. The statement may be in a `do` block. */
+/** Another process may have run any of the steps since the plan was made. */
+function untilOtherForeignKeys(
+	{ steps, foreignKeys }: Planned,
+	pending: readonly Step[],
+): Schedule {
+	if (foreignKeys.until === undefined) return { now: pending, next: [] };
+	const earlier = steps.slice(0, steps.indexOf(foreignKeys.until));
+	return { now: pending.filter((step) => earlier.includes(step)), next: ['commit'] };
+}
+
+/** PostgreSQL rejects the use of an enum value in the transaction that adds it. */
 function untilNewEnumValue({ now, next }: Schedule): Schedule {
-	const adding = /\balter\s+type\s+\S+\s+add\s+value\b/i;
-	// Most scripts need not be parsed.
-	const adds = ({ sql }: Step) => /\btype\b/i.test(sql) && adding.test(withoutComments(sql));
-	const count = now.findIndex(adds) + 1;
+	const count = now.findIndex(addsEnumValue) + 1;
 	if (count === 0 || count === now.length) return { now, next };
 	return { now: now.slice(0, count), next: ['commit'] };
 }

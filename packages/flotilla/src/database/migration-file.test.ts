@@ -56,6 +56,24 @@ test('a section that undoes a migration never runs, and no other is left out', (
 	assert.deepEqual(migrationsOfFile('1', sql), [{ name: '1', sql }]);
 });
 
+test('a section runs wherever it stands, and a heading counts only as a comment', () => {
+	for (const [down, up] of [
+		['-- +goose Down', '-- +goose Up'],
+		['-- migrate:down', '-- migrate:up transaction:false'],
+		['-- Down Migration', '-- Up Migration'],
+	]) {
+		const sql = `${up}\na;\n`;
+		assert.deepEqual(migrationsOfFile('1', `${down}\nb;\n${sql}`), [{ name: '1', sql }]);
+		assert.deepEqual(migrationsOfFile('1', `${sql}${down}\nb;\n${sql}`), [
+			{ name: '1', sql: sql + sql },
+		]);
+		const quoted = `select '\n${down}\n'; a;`;
+		assert.deepEqual(migrationsOfFile('1', quoted), [{ name: '1', sql: quoted }]);
+		assert.throws(() => migrationsOfFile('1', `a;\n  ${down}\nb;`), /at the start of the line/);
+		assert.throws(() => migrationsOfFile('1', `${down}\nb;\n-- Up\na;`), /write '-- migrate:up'/);
+	}
+});
+
 test('each part of a file has its settings', () => {
 	const parts = migrationsOfFile(
 		'1',

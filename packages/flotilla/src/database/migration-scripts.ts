@@ -4,7 +4,7 @@ import { type Step, scriptOf } from './migration-steps.ts';
 import type { MigrationWaits } from './migration-waits.ts';
 import { enteringSchema, leavingSchema } from './service-schema.ts';
 import { sql } from './sql.ts';
-import { runWithoutCascades } from './table-rebuild.ts';
+import type { ForeignKeyPlan } from './table-rebuild.ts';
 
 /**
  * Checks deferred constraints as the COMMIT of a migration would: the next one cannot alter a table whose checks are pending.
@@ -36,11 +36,11 @@ export interface ScriptRunner {
 export async function scriptRunner(
 	session: ScriptSession,
 	database: Database,
-	waits: MigrationWaits,
+	{ waits, foreignKeys }: { readonly waits: MigrationWaits; readonly foreignKeys: ForeignKeyPlan },
 ): Promise<ScriptRunner> {
 	if (database.dialect === 'sqlite')
 		return {
-			run: (step) => runWithoutCascades(session, scriptOf(step, database)),
+			run: (step) => foreignKeys.run(session, step),
 			end: async () => {},
 		};
 	const { rows } = await session.query(

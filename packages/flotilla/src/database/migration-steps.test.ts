@@ -10,6 +10,7 @@ const step: Step = {
 	sql: 'create table app.a (n integer); insert into a values (1); create index i on a (n)',
 	checksum: '',
 	formerChecksums: [],
+	dialect: 'postgres',
 	portable: false,
 	compatible: undefined,
 	transaction: true,

@@ -1,7 +1,9 @@
 import { hex } from '../context/hex.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import type { Cryptography } from '../host/cryptography.ts';
-import type { Database, DatabaseDeclaration } from '../host/database.ts';
+import type { Database, DatabaseDeclaration, Dialect } from '../host/database.ts';
+import { containsPhrase } from '../sql/ddl.ts';
+import { codeOf } from '../sql/lexer.ts';
 import { incompatibleStatement } from './compatible-sql.ts';
 import type { Migration, PlatformMigration } from './migration.ts';
 import { unrepeatableStatement } from './non-transactional.ts';
@@ -35,6 +37,7 @@ export interface Step {
 	readonly owner: Owner;
 	readonly name: string;
 	readonly sql: string;
+	readonly dialect: Dialect;
 	readonly checksum: string;
 	readonly formerChecksums: readonly unknown[];
 	/** Whether one text serves both dialects. */
@@ -84,7 +87,8 @@ function stepsOf(
 			throw new FlotillaError('FLOTILLA_MIGRATION_CHANGED', message);
 		}
 		seen.add(name);
-		const chosen = typeof text === 'string' ? text : text[database.dialect];
+		const { dialect } = database;
+		const chosen = typeof text === 'string' ? text : text[dialect];
 		// Editors and git may change line ends.
 		const own = chosen.replaceAll('\r\n', '\n');
 		const known = knownOfText(own);
@@ -92,7 +96,17 @@ function stepsOf(
 		const sql = (migration.prelude ?? '') + own;
 		const portable = typeof text === 'string';
 		const { checksum } = known;
-		return { owner, name, sql, checksum, formerChecksums, portable, compatible, transaction };
+		return {
+			owner,
+			name,
+			sql,
+			dialect,
+			checksum,
+			formerChecksums,
+			portable,
+			compatible,
+			transaction,
+		};
 	});
 }
 
@@ -121,12 +135,12 @@ function rejectInvalid(database: Database, step: Step): void {
 		const message = `${subject} was rejected: 'concurrently' cannot run in a transaction. Add \`transaction: false\`.`;
 		throw new FlotillaError('FLOTILLA_MIGRATION_FAILED', message);
 	}
-	const unrepeatable = transaction ? undefined : unrepeatableStatement(sql);
+	const unrepeatable = transaction ? undefined : unrepeatableStatement(sql, step.dialect);
 	if (unrepeatable !== undefined) {
 		const message = `${subject} was rejected: without a transaction it runs again after a crash, and '${unrepeatable.slice(0, 200)}' would then fail. Write 'if not exists NAME' or 'if exists NAME'.`;
 		throw new FlotillaError('FLOTILLA_MIGRATION_FAILED', message);
 	}
-	const change = compatible ? incompatibleStatement(sql, step.schema) : undefined;
+	const change = compatible ? incompatibleStatement(sql, step.dialect, step.schema) : undefined;
 	if (change !== undefined) {
 		const message = `${subject} was rejected: it says \`compatible: true\`, but '${change.slice(0, 200)}' is not an addition that every running version can tolerate.`;
 		throw new FlotillaError('FLOTILLA_MIGRATION_FAILED', message);
@@ -136,14 +150,26 @@ function rejectInvalid(database: Database, step: Step): void {
 export function isCompatibleStep(step: Step): boolean {
 	const known = knownOf(step);
 	known.isCompatible ??=
-		step.compatible ?? incompatibleStatement(step.sql, step.schema) === undefined;
+		step.compatible ?? incompatibleStatement(step.sql, step.dialect, step.schema) === undefined;
 	return known.isCompatible;
+}
+
+/** The statement may be in a `do` block. */
+export function addsEnumValue(step: Step): boolean {
+	const known = knownOf(step);
+	known.addsEnumValue ??=
+		step.dialect === 'postgres' &&
+		['alter type _ add value', 'alter type _ . _ add value'].some((phrase) =>
+			containsPhrase(codeOf(step.sql, 'postgres'), phrase),
+		);
+	return known.addsEnumValue;
 }
 
 /** The results of the checks of a step. */
 interface Known {
 	isValid?: true;
 	isCompatible?: boolean;
+	addsEnumValue?: boolean;
 }
 
 interface KnownText {
@@ -161,9 +187,9 @@ function knownOfText(sql: string): KnownText {
 	return known;
 }
 
-function knownOf({ sql, portable, compatible, transaction, schema }: Step): Known {
+function knownOf({ sql, dialect, portable, compatible, transaction, schema }: Step): Known {
 	const { steps } = knownOfText(sql);
-	const options = `${portable} ${compatible} ${transaction} ${schema}`;
+	const options = `${dialect} ${portable} ${compatible} ${transaction} ${schema}`;
 	const known = steps.get(options) ?? {};
 	steps.set(options, known);
 	return known;

@@ -1,26 +1,25 @@
-import type { AutocommitSession, Database } from '../host/database.ts';
+import type { AutocommitSession, Database, Dialect } from '../host/database.ts';
+import { createdIndex, type PlacedName, shown, statementsIn } from '../sql/ddl.ts';
+import type { ScriptStatement } from '../sql/script.ts';
+import { beginsWith, hasPhrase } from '../sql/tokens.ts';
 import type { MigrationWaits } from './migration-waits.ts';
-import { statementsOf, withoutComments, withoutTextsAndComments } from './portable-sql.ts';
 import { enteringSchema } from './service-schema.ts';
 import { sql } from './sql.ts';
 
 const LOCK_POLL_INTERVAL_MS = 250;
 
-const NAME = '(?:"(?:[^"]|"")+"|[^\\s"(.]+)';
-const NEW_INDEX = new RegExp(
-	`^\\s*create\\s+(?:unique\\s+)?index\\s+(?:concurrently\\s+)?if\\s+not\\s+exists\\s+(${NAME})\\s+on\\s+(?:only\\s+)?(${NAME}(?:\\.${NAME})?)`,
-	'i',
-);
-
 /** Returns a statement about an index that would fail if the migration ran again after a crash. */
-export function unrepeatableStatement(text: string): string | undefined {
-	return statementsOf(text)
-		.map((statement) => withoutComments(statement).trim())
-		.find(
-			(code) =>
-				(/^create\s+(?:unique\s+)?index\b/i.test(code) && !NEW_INDEX.test(code)) ||
-				/^drop\s+index\b(?!\s+(?:concurrently\s+)?if\s+exists\b)/i.test(code),
-		);
+export function unrepeatableStatement(text: string, dialect: Dialect): string | undefined {
+	const found = statementsIn(text, dialect).find(
+		({ tokens }) =>
+			beginsWith(tokens, 'create|drop unique? index') &&
+			!beginsWith(tokens, 'drop index concurrently? if exists') &&
+			!(
+				beginsWith(tokens, 'create unique? index concurrently? if not exists') &&
+				createdIndex(tokens)?.index
+			),
+	);
+	return found && shown(found);
 }
 
 export interface NonTransactionalMigration {
@@ -40,18 +39,18 @@ export async function runNonTransactional(
 	waits: MigrationWaits,
 ): Promise<void> {
 	const { database, schema } = migration;
-	const statements = statementsOf(migration.sql);
+	const statements = statementsIn(migration.sql, 'postgres');
 	try {
 		await withLock(migration, waits, async (session, pid) => {
 			if (!(await migration.isPending())) return;
 			if (schema !== undefined) await session.run(enteringSchema(schema, 'session'));
 			for (const statement of statements) {
-				const isPatient = /\bconcurrently\b/i.test(withoutTextsAndComments(statement));
+				const isPatient = hasPhrase(statement.tokens, 'concurrently');
 				const timeoutMs = isPatient ? waits.patientTimeoutMs : waits.briefTimeoutMs;
 				await session.run(`set lock_timeout = ${timeoutMs}`);
 				await waits.watch({ database, migration: migration.name, pid }, async () => {
 					await dropInvalidIndex(database, session, statement);
-					await session.run(statement);
+					await session.run(statement.text);
 				});
 			}
 			await migration.record();
@@ -89,13 +88,15 @@ async function withLock(
 async function dropInvalidIndex(
 	database: Database,
 	session: AutocommitSession,
-	statement: string,
+	statement: ScriptStatement,
 ): Promise<void> {
-	const [, index, table] = NEW_INDEX.exec(withoutComments(statement)) ?? [];
+	const { index, table } = createdIndex(statement.tokens) ?? {};
 	if (index === undefined || table === undefined) return;
+	const written = ({ at, next }: PlacedName): string =>
+		shown({ ...statement, tokens: statement.tokens.slice(at, next) });
 	const query = sql`
 		select indexrelid::regclass::text as name from pg_index join pg_class on oid = indexrelid
-		where indrelid = to_regclass(${table}) and relname = (parse_ident(${index}))[1]::name
+		where indrelid = to_regclass(${written(table)}) and relname = (parse_ident(${written(index)}))[1]::name
 			and relkind = 'i' and not indisvalid`;
 	const { rows } = await database.snapshot((snapshot) => snapshot.query(query));
 	for (const { name } of rows) await session.run(`drop index concurrently ${name}`);

@@ -170,7 +170,7 @@ export function masked(sql: string): string {
 }
 
 /** Replaces strings by `''` and quoted names by `quoted_name`, and removes comments. */
-export function withoutTextsAndComments(sql: string): string {
+function withoutTextsAndComments(sql: string): string {
 	return sql.replaceAll(NO_CODE, (found) =>
 		found.startsWith("'") || found.startsWith('$')
 			? "''"
@@ -180,21 +180,12 @@ export function withoutTextsAndComments(sql: string): string {
 	);
 }
 
-/** Like `withoutTextsAndComments`, but `rename` replaces each quoted name, also one in SQLite's backticks. */
-export function withPlainNames(sql: string, rename: (name: string) => string): string {
-	return sql.replaceAll(new RegExp(`${NO_CODE.source}|\`[^\`]*\``, 'g'), (found) =>
-		/^["`]/.test(found)
-			? rename(found.slice(1, -1).replaceAll('""', '"'))
-			: withoutTextsAndComments(found),
-	);
-}
-
 export function withoutComments(sql: string): string {
 	return sql.replaceAll(NO_CODE, (found) => (/^[-/]/.test(found) ? ' ' : found));
 }
 
 /** Replaces each match of a pattern that begins outside of strings, quoted names and comments. Ignores case. */
-export function replaceInCode(
+function replaceInCode(
 	sql: string,
 	{ source }: RegExp,
 	replace: (found: string) => string,
@@ -209,20 +200,4 @@ export function replaceInCode(
 /** Turns `create index concurrently` and `drop index concurrently` into their forms for a transaction. */
 export function withoutConcurrently(sql: string): string {
 	return replaceInCode(sql, /\bindex\s+concurrently\b/, (words) => words.slice(0, 'index'.length));
-}
-
-/** Splits a script at its semicolons, and omits empty statements. */
-export function statementsOf(sql: string): readonly string[] {
-	return split(sql, /[^;]+/g).filter((statement) => withoutComments(statement).trim() !== '');
-}
-
-/** Splits a script after its semicolons, and omits nothing. */
-export function withSemicolons(sql: string): readonly string[] {
-	return split(sql, /[^;]*;|[^;]+/g);
-}
-
-function split(sql: string, piece: RegExp): readonly string[] {
-	return [...masked(sql).matchAll(piece)].map(({ 0: { length }, index }) =>
-		sql.slice(index, index + length),
-	);
 }

@@ -2,7 +2,8 @@
 // run with its own schema first, so that their tables go there.
 
 import type { DatabaseDeclaration } from '../host/database.ts';
-import { replaceInCode } from './portable-sql.ts';
+import { replaced, splitScript } from '../sql/script.ts';
+import { beginsWith, nameOf } from '../sql/tokens.ts';
 
 /** The schema of a service's tables, if it declares PostgreSQL. */
 export function schemaOf({
@@ -28,6 +29,11 @@ export function leavingSchema(searchPath: string): string {
 
 /** drizzle-kit and pg_dump create the schema of the service, which exists by then. */
 export function toleratingSchema(text: string, schema: string): string {
-	const creation = new RegExp(`\\bcreate\\s+schema\\s+(?="?${schema}"?(?:[\\s;]|$))`, 'i');
-	return replaceInCode(text, creation, (words) => `${words}if not exists `);
+	const insertions = splitScript(text, 'postgres').flatMap(({ tokens }) => {
+		const name = tokens[2];
+		if (!beginsWith(tokens, 'create schema') || name === undefined || nameOf(name) !== schema)
+			return [];
+		return { start: name.start, end: name.start, text: 'if not exists ' };
+	});
+	return replaced(text, insertions);
 }

@@ -1,74 +1,165 @@
+// SQLite changes a table by a copy that replaces it. Dropping the original would cascade to the rows of other tables, and
+// `pragma foreign_keys` has no effect in a transaction. So such a migration gets a transaction that begins without foreign
+// keys, and they are checked after it (https://sqlite.org/lang_altertable.html#otheralter).
+
 import { FlotillaError } from '../errors/flotilla-error.ts';
-import type { ScriptSession } from '../host/database.ts';
-import { withPlainNames, withSemicolons } from './portable-sql.ts';
+import type { Database, ScriptSession, SqlSession } from '../host/database.ts';
+import { nameAfter, nameAt, referencedTables, statementsIn } from '../sql/ddl.ts';
+import type { Token } from '../sql/lexer.ts';
+import { afterPhrase, beginsWith, hasPhrase, isSyntax } from '../sql/tokens.ts';
+import { type Step, scriptOf } from './migration-steps.ts';
+import { separateReads } from './single-statement.ts';
 import { sql } from './sql.ts';
 
-/**
- * Runs a script on SQLite. To change a table there, drizzle-kit and Prisma turn foreign keys off, copy the table, and drop the original.
- * SQLite ignores that pragma in a transaction, so the drop would cascade to the rows of other tables.
- *
- * @throws {FlotillaError} `FLOTILLA_DATABASE_STATEMENT`: the script would do that. Its transaction must roll back.
- */
-export async function runWithoutCascades(session: ScriptSession, script: string): Promise<void> {
-	if (!turnsOffForeignKeys(script)) return session.script(script);
-	const earlier = await cascadesOf(session);
-	let part = '';
-	for (const statement of withSemicolons(script)) {
-		const table = /\bdrop\s+table\s+(?:if\s+exists\s+)?([^;]+)/i.exec(codeOf(statement))?.[1];
-		if (table !== undefined) {
-			// The statements so far may have added the cascade.
-			await session.script(part);
-			part = '';
-			await rejectCascade(session, table.trim(), earlier);
-		}
-		part += statement;
+/** How the next transaction of a database treats foreign keys. */
+export interface ForeignKeyPlan {
+	readonly isEnforced: boolean;
+	/** The first pending step that needs the opposite, and so a later transaction. */
+	readonly until: Step | undefined;
+	/** Runs a step of the transaction on SQLite. */
+	run(session: ScriptSession, step: Step): Promise<void>;
+}
+
+/** A statement of a migration. Names are in lower case, because SQLite ignores case. */
+interface Statement {
+	readonly text: string;
+	readonly referenced: readonly string[];
+	readonly dropped: string | undefined;
+	readonly renamed: { readonly from: string; readonly to: string } | undefined;
+	/** Whether it is a pragma about foreign keys. */
+	readonly isPragma: boolean;
+	readonly turnsKeysOff: boolean;
+	/** Whether it may set off the action of a foreign key. */
+	readonly changesRows: boolean;
+}
+
+/** The numbers of rows without their parent row, by a description of the foreign key. */
+type Orphans = ReadonlyMap<string, number>;
+
+/** Plans the transaction that runs the first of the pending steps. */
+export async function planForeignKeys(
+	database: Database,
+	pending: readonly Step[],
+): Promise<ForeignKeyPlan> {
+	const own = database.dialect === 'sqlite' ? pending.filter((s) => s.owner !== 'flotilla') : [];
+	const statementsOf = (step: Step) => read(scriptOf(step, database));
+	const dropsTable = own.flatMap(statementsOf).some(({ dropped }) => dropped !== undefined);
+	const parents = new Set(dropsTable ? await parentTables(separateReads(database)) : []);
+	const needs = own.flatMap((step) => {
+		const statements = statementsOf(step);
+		if (needsKeysOff(statements, parents)) return { step, isEnforced: false };
+		return statements.some(({ changesRows }) => changesRows) ? { step, isEnforced: true } : [];
+	});
+	const isEnforced = needs[0]?.isEnforced ?? true;
+	const until = needs.find((need) => need.isEnforced !== isEnforced)?.step;
+	if (isEnforced)
+		return { isEnforced, until, run: (session, step) => session.script(scriptOf(step, database)) };
+	// Imported data may have orphans already. The check fails on a malformed key, which a rebuild may be about to correct.
+	const tolerated = await orphansOf(separateReads(database)).catch((): Orphans => new Map());
+	return {
+		isEnforced,
+		until,
+		async run(session, step) {
+			if (step.owner === 'flotilla') return session.script(scriptOf(step, database));
+			await session.script(rebuildingScript(statementsOf(step), parents, database));
+			rejectNewOrphans(await orphansOf(session), tolerated);
+		},
+	};
+}
+
+/** @param parents The tables that foreign keys refer to. It adds those of the statements. */
+function needsKeysOff(statements: readonly Statement[], parents: Set<string>): boolean {
+	let isNeeded = false;
+	for (const { referenced, renamed, dropped, turnsKeysOff } of statements) {
+		for (const table of referenced) parents.add(table);
+		if (renamed !== undefined && parents.has(renamed.from)) parents.add(renamed.to);
+		isNeeded ||= turnsKeysOff || (dropped !== undefined && parents.has(dropped));
 	}
-	await session.script(part);
+	return isNeeded;
 }
 
-function turnsOffForeignKeys(script: string): boolean {
-	// Most scripts need not be parsed.
-	if (!/foreign_keys/i.test(script)) return false;
-	return /\bpragma\s+foreign_keys\s*=\s*(?:off|false|no|0)\b/i.test(codeOf(script));
+/** A rebuild may also begin by moving the original aside. Foreign keys must not follow it there. */
+function rebuildingScript(
+	statements: readonly Statement[],
+	parents: ReadonlySet<string>,
+	database: Database,
+): string {
+	const texts = statements.map(({ text, renamed, isPragma }, at) => {
+		if (isPragma) return '';
+		if (renamed === undefined || !parents.has(renamed.from)) return text;
+		const later = statements.slice(at + 1);
+		const next = later.find((one) => [one.dropped, one.renamed?.from].includes(renamed.to));
+		if (next?.dropped === undefined) return text;
+		if (database.nowMs === undefined)
+			return `pragma legacy_alter_table = on; ${text} pragma legacy_alter_table = off;`;
+		const message = `on a replicated database, foreign keys would follow '${renamed.from}' to '${renamed.to}', which is dropped. Create the copy under another name, drop '${renamed.from}', and rename the copy.`;
+		throw new FlotillaError('FLOTILLA_DATABASE_STATEMENT', message);
+	});
+	return texts.join('');
 }
 
-function codeOf(text: string): string {
-	return withPlainNames(text, (name) => name);
-}
-
-/** A foreign key by which deleting rows of `parent` changes those of `child`. */
-interface Cascade {
-	readonly child: string;
-	readonly parent: string;
-}
-
-async function cascadesOf(session: ScriptSession): Promise<readonly Cascade[]> {
+async function parentTables(session: SqlSession): Promise<readonly string[]> {
 	const { rows } = await session.query(sql`
-		select child.name as child, key."table" as parent
-		from sqlite_schema as child join pragma_foreign_key_list(child.name) as key
-		where child.type = 'table' and key.on_delete in ('CASCADE', 'SET NULL', 'SET DEFAULT')`);
-	return rows.map(({ child, parent }) => ({ child: String(child), parent: String(parent) }));
+		select key."table" as parent from sqlite_schema as child join pragma_foreign_key_list(child.name) as key
+		where child.type = 'table'`);
+	return rows.map(({ parent }) => String(parent).toLowerCase());
 }
 
-/**
- * A cascade from before the script is rejected even without rows, so that a developer's empty database shows it.
- * One that the script has added is harmless without rows: Prisma creates new tables before it rebuilds others.
- */
-async function rejectCascade(
-	session: ScriptSession,
-	table: string,
-	earlier: readonly Cascade[],
-): Promise<void> {
-	for (const { child, parent } of await cascadesOf(session)) {
-		if (parent.toLowerCase() !== table.toLowerCase()) continue;
-		const isNew = !earlier.some((one) => one.child === child && one.parent === parent);
-		if (isNew && (await isEmpty(session, child))) continue;
-		const message = `foreign keys cannot be turned off in a transaction, so dropping '${table}' would delete or change rows of '${child}'. Remove the pragma, and save and restore those rows in the migration.`;
+async function orphansOf(session: SqlSession): Promise<Orphans> {
+	const { rows } = await session.query(sql`
+		select lower("table") as child, lower(parent) as parent, count(*) as count
+		from pragma_foreign_key_check group by 1, 2`);
+	return new Map(
+		rows.map(({ child, parent, count }) => [
+			`of '${child}' without their row of '${parent}'`,
+			Number(count),
+		]),
+	);
+}
+
+function rejectNewOrphans(found: Orphans, tolerated: Orphans): void {
+	for (const [key, count] of found) {
+		if (count <= (tolerated.get(key) ?? 0)) continue;
+		const message = `it leaves ${count} rows ${key}. While a table is rebuilt or dropped, foreign keys do not cascade. Keep the parent rows, or delete these rows in the migration.`;
 		throw new FlotillaError('FLOTILLA_DATABASE_STATEMENT', message);
 	}
 }
 
-async function isEmpty(session: ScriptSession, table: string): Promise<boolean> {
-	const strings = [`select 1 from "${table.replaceAll('"', '""')}" limit 1`];
-	return (await session.query({ strings, values: [] })).rows.length === 0;
+/** By script. All processes of a simulation read the same ones. */
+const known = new Map<string, readonly Statement[]>();
+
+function read(script: string): readonly Statement[] {
+	const statements =
+		known.get(script) ??
+		statementsIn(script, 'sqlite').map(({ text, tokens }): Statement => {
+			const pragma = nameAfter(tokens, 'pragma');
+			const setting = pragma?.name.toLowerCase();
+			const value = pragma && tokens[pragma.next + 1]?.value.toLowerCase();
+			return {
+				text,
+				referenced: referencedTables(tokens).map(({ name }) => name.toLowerCase()),
+				dropped: nameAfter(tokens, 'drop table')?.name.toLowerCase(),
+				renamed: renamingOf(tokens),
+				isPragma: setting === 'foreign_keys' || setting === 'defer_foreign_keys',
+				turnsKeysOff:
+					setting === 'foreign_keys' && !['on', 'true', 'yes', '1'].includes(value ?? 'on'),
+				changesRows: changesRows(tokens),
+			};
+		});
+	known.set(script, statements);
+	return statements;
+}
+
+function renamingOf(tokens: readonly Token[]): Statement['renamed'] {
+	const from = nameAfter(tokens, 'alter table');
+	const to = from && nameAt(tokens, afterPhrase(tokens, from.next, 'rename to'));
+	return to && { from: from.name.toLowerCase(), to: to.name.toLowerCase() };
+}
+
+function changesRows(tokens: readonly Token[]): boolean {
+	if (beginsWith(tokens, 'create|alter')) return false;
+	return (
+		tokens.some((token) => isSyntax(token, 'delete') || isSyntax(token, 'update')) ||
+		hasPhrase(tokens, 'replace into')
+	);
 }

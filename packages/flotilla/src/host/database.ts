@@ -68,7 +68,10 @@ export interface Database {
 	 * database. For migrations: `work` may run scripts and await anything. A replicated database rolls
 	 * it back and runs it again if another member wrote concurrently.
 	 */
-	exclusive<T>(work: (session: ScriptSession) => Promise<T>): Promise<T>;
+	exclusive<T>(
+		work: (session: ScriptSession) => Promise<T>,
+		options?: ExclusiveOptions,
+	): Promise<T>;
 
 	/** Opens a separate connection for migrations outside of a transaction, and for backups. Only PostgreSQL has it. */
 	readonly openSession?: (() => Promise<AutocommitSession>) | undefined;
@@ -99,6 +102,11 @@ export interface Database {
 
 	/** Rejects new transactions, waits for running ones, and closes. Idempotent. */
 	close(): Promise<void>;
+}
+
+export interface ExclusiveOptions {
+	/** Whether SQLite neither checks foreign keys nor runs their actions, as a table rebuild needs. PostgreSQL ignores it. */
+	readonly withoutForeignKeys?: boolean;
 }
 
 /** The part of a database that runs transactions. */

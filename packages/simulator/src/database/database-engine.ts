@@ -1,5 +1,12 @@
 import { FlotillaError } from 'flotilla';
-import type { Isolation, RandomSource, SqlResult, SqlRow, SqlStatement } from 'flotilla/engine';
+import type {
+	ExclusiveOptions,
+	Isolation,
+	RandomSource,
+	SqlResult,
+	SqlRow,
+	SqlStatement,
+} from 'flotilla/engine';
 
 /**
  * The data of a database machine. It has one copy, so it shows one transaction at a time: to show another, it rolls the
@@ -7,7 +14,7 @@ import type { Isolation, RandomSource, SqlResult, SqlRow, SqlStatement } from 'f
  */
 export interface DatabaseEngine {
 	/** Makes a transaction. Nothing runs before its `enter`. */
-	begin(access: Access, isolation: Isolation): EngineTransaction;
+	begin(access: Access, isolation: Isolation, options?: ExclusiveOptions): EngineTransaction;
 	/** Returns a function that runs and commits one statement of an `AutocommitSession`. Only PostgreSQL has it. */
 	openSession?(): (sql: string) => SqlResult;
 	/** Ends a prepared transaction, which must exist. */

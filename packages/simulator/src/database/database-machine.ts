@@ -205,7 +205,10 @@ export class DatabaseMachine {
 				this.#savepoint(session, 'rollback to member');
 				break;
 			case 'lock':
-				session.begin('exclusive', this.#engine.begin('exclusive', 'read-committed'));
+				session.begin(
+					'exclusive',
+					this.#engine.begin('exclusive', 'read-committed', request.options),
+				);
 				this.#continue(session, this.#acknowledge, undefined);
 				break;
 			case 'script':

@@ -1,4 +1,5 @@
 import type {
+	ExclusiveOptions,
 	PreparedTransaction,
 	SqlResult,
 	SqlStatement,
@@ -31,7 +32,7 @@ export type Request =
 	/** Each gets `done`. */
 	| { readonly type: 'savepoint' | 'release savepoint' | 'roll back to savepoint' }
 	/** Begins an exclusive transaction. Gets `done`. */
-	| { readonly type: 'lock' }
+	| { readonly type: 'lock'; readonly options?: ExclusiveOptions }
 	/** Makes the connection an `AutocommitSession` after all others have closed. Gets `done`. */
 	| { readonly type: 'open session' }
 	/** Runs and commits a statement of such a session. Gets a `result`. */

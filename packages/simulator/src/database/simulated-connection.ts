@@ -1,6 +1,7 @@
 import { FlotillaError } from 'flotilla';
 import type {
 	AutocommitSession,
+	ExclusiveOptions,
 	PreparedTransaction,
 	ServerConnection,
 	SqlResult,
@@ -95,9 +96,9 @@ export class SimulatedConnection implements ServerConnection {
 		await this.#ask({ type: 'roll back to savepoint' });
 	}
 
-	async lock(): Promise<void> {
+	async lock(options?: ExclusiveOptions): Promise<void> {
 		this.#onlyReads = false;
-		await this.#ask({ type: 'lock' });
+		await this.#ask({ type: 'lock', ...(options?.withoutForeignKeys && { options }) });
 	}
 
 	async script(sql: string): Promise<void> {

@@ -1,4 +1,7 @@
 import {
+	type ExclusiveOptions,
+	enforceForeignKeys,
+	type Isolation,
 	makeDurable,
 	type SqliteConnection,
 	type SqliteValue,
@@ -46,8 +49,10 @@ export class SqliteEngine implements DatabaseEngine {
 		this.#open = this.#connect();
 	}
 
-	begin(access: Access): EngineTransaction {
-		return new Transaction(this.#operations, access, this.#commits);
+	begin(access: Access, _isolation?: Isolation, options?: ExclusiveOptions): EngineTransaction {
+		const transaction = new Transaction(this.#operations, access, this.#commits);
+		transaction.hasForeignKeys = options?.withoutForeignKeys !== true;
+		return transaction;
 	}
 
 	readonly #operations: Operations = {
@@ -129,9 +134,15 @@ export class SqliteEngine implements DatabaseEngine {
 			const statement = connection.prepare(sql);
 			return () => void statement.run([]);
 		};
+		const begin = perform('begin immediate');
+		let hasForeignKeys = true;
 		return {
 			connection,
-			begin: perform('begin immediate'),
+			begin: (withForeignKeys = true) => {
+				if (withForeignKeys !== hasForeignKeys) enforceForeignKeys(connection, withForeignKeys);
+				hasForeignKeys = withForeignKeys;
+				begin();
+			},
 			commit: perform('commit'),
 			rollBack: perform('rollback'),
 			rowIds: new RowIds(connection, this.#takenIds),
@@ -152,7 +163,7 @@ export class SqliteEngine implements DatabaseEngine {
 			this.#leave();
 		}
 		if (access !== 'read') {
-			this.#open.begin();
+			this.#open.begin(transaction.hasForeignKeys);
 			this.#resident = transaction;
 		}
 		if (access === 'exclusive' && this.#commits === 0 && transaction.steps.length === 0) {
@@ -194,7 +205,7 @@ export class SqliteEngine implements DatabaseEngine {
 		this.#sqlite.disconnect();
 		this.#draft = this.#create(image);
 		this.#open = this.#connect();
-		this.#open.begin();
+		this.#open.begin(this.#resident?.hasForeignKeys);
 	}
 
 	#continueWithoutTemplate(): void {
@@ -270,7 +281,7 @@ export class SqliteEngine implements DatabaseEngine {
 /** The connection since the machine started. */
 interface OpenSqlite {
 	readonly connection: SqliteConnection;
-	begin(): void;
+	begin(withForeignKeys?: boolean): void;
 	commit(): void;
 	rollBack(): void;
 	readonly rowIds: RowIds;
@@ -297,6 +308,7 @@ class Transaction implements EngineTransaction {
 	seenCommits: number;
 	readonly holdsLock = false;
 	hasSavepoint = false;
+	hasForeignKeys = true;
 	readonly #engine: Operations;
 
 	constructor(engine: Operations, access: Access, seenCommits: number) {

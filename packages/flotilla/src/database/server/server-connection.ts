@@ -1,4 +1,5 @@
 import type {
+	ExclusiveOptions,
 	Isolation,
 	PreparedTransaction,
 	SqlResult,
@@ -47,7 +48,7 @@ export interface ServerConnection {
 	 * Begins a transaction under an exclusive lock: waits until no other connection has one that
 	 * began like this. Each of its statements sees everything that has committed before.
 	 */
-	lock(): Promise<void>;
+	lock(options?: ExclusiveOptions): Promise<void>;
 
 	/** Runs statements without parameters, separated by semicolons, without a timeout. */
 	script(sql: string): Promise<void>;

@@ -4,6 +4,7 @@ import type { Clock } from '../../host/clock.ts';
 import type {
 	Database,
 	Dialect,
+	ExclusiveOptions,
 	Isolation,
 	PreparedTransaction,
 	ReadReplica,
@@ -231,8 +232,11 @@ export class ServerDatabase implements Database {
 		);
 	}
 
-	exclusive<T>(work: (session: ScriptSession) => Promise<T>): Promise<T> {
-		const run = () => this.#pool.use((connection) => this.#runExclusive(connection, work));
+	exclusive<T>(
+		work: (session: ScriptSession) => Promise<T>,
+		options?: ExclusiveOptions,
+	): Promise<T> {
+		const run = () => this.#pool.use((connection) => this.#runExclusive(connection, work, options));
 		return this.#track(() => run().finally(() => this.#obstacles.forget()));
 	}
 
@@ -279,10 +283,11 @@ export class ServerDatabase implements Database {
 	async #runExclusive<T>(
 		connection: ServerConnection,
 		work: (session: ScriptSession) => Promise<T>,
+		options: ExclusiveOptions | undefined,
 	): Promise<T> {
 		const start: TransactionStart = { readOnly: false, losses: 0 };
 		const transaction = new ServerTransaction(connection, start);
-		await transaction.lock();
+		await transaction.lock(options);
 		const outcome = await new Promise<RunOutcome<T>>((resolve) => {
 			const run = new ScriptRun<T>(
 				this.name,

@@ -1,4 +1,4 @@
-import type { SqlResult, SqlStatement } from '../../host/database.ts';
+import type { ExclusiveOptions, SqlResult, SqlStatement } from '../../host/database.ts';
 import { rejectUnportableValues } from '../portable-statement.ts';
 import type { RunOutcome } from '../session-run.ts';
 import { failed } from './group-verdicts.ts';
@@ -31,9 +31,9 @@ export class ServerTransaction {
 	}
 
 	/** Begins the transaction under the exclusive lock. */
-	async lock(): Promise<void> {
+	async lock(options?: ExclusiveOptions): Promise<void> {
 		try {
-			await this.#sent(this.#connection.lock());
+			await this.#sent(this.#connection.lock(options));
 		} catch (error) {
 			await this.rollBack();
 			throw error;

@@ -1,6 +1,12 @@
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { Clock } from '../../host/clock.ts';
-import type { QueueLimit, ScriptSession, SqlSession, SqlStatement } from '../../host/database.ts';
+import type {
+	ExclusiveOptions,
+	QueueLimit,
+	ScriptSession,
+	SqlSession,
+	SqlStatement,
+} from '../../host/database.ts';
 import { isTooLarge, smallerBatches } from '../byte-batches.ts';
 import type { ExternalAwaitDetector } from '../external-await.ts';
 import { databaseLimits } from '../limits.ts';
@@ -8,6 +14,7 @@ import { type ExecuteStatement, type RunOutcome, ScriptRun } from '../session-ru
 import type { Agreement, WriteTurn } from './agreement.ts';
 import { CommitDelay } from './commit-delay.ts';
 import { BatchQueue, type ConnectionQueue } from './connection-queue.ts';
+import { enforceForeignKeys } from './foreign-keys.ts';
 import {
 	deletePrepared,
 	findPrepared,
@@ -39,7 +46,7 @@ interface Job {
 }
 
 /** Waits for a transaction that runs alone. */
-interface Caller<T> {
+interface Caller<T> extends ExclusiveOptions {
 	readonly resolve: (value: T) => void;
 	readonly reject: (error: unknown) => void;
 	/** Present if the transaction must not run while another one is prepared. */
@@ -148,15 +155,17 @@ export class GroupCommit {
 	}
 
 	/** Runs `work` alone. It may await anything; all other transactions wait for it. */
-	exclusive<T>(work: (session: ScriptSession) => Promise<T>): Promise<T> {
+	exclusive<T>(
+		work: (session: ScriptSession) => Promise<T>,
+		options?: ExclusiveOptions,
+	): Promise<T> {
 		const executeScript = (sql: string): void => this.#mapping(() => this.#connection.exec(sql));
-		return this.#alone(
-			() =>
-				new Promise((resolve) => {
-					const run = new ScriptRun<T>(this.#database, this.#execute, executeScript, resolve);
-					run.start<ScriptSession>(work, run);
-				}),
-		);
+		const start = (): Promise<RunOutcome<T>> =>
+			new Promise((resolve) => {
+				const run = new ScriptRun<T>(this.#database, this.#execute, executeScript, resolve);
+				run.start<ScriptSession>(work, run);
+			});
+		return new Promise((resolve, reject) => this.#takeTurn(start, { resolve, reject, ...options }));
 	}
 
 	/**
@@ -380,14 +389,17 @@ export class GroupCommit {
 	}
 
 	#takeTurn<T>(run: (turn?: WriteTurn) => Promise<RunOutcome<T>>, caller: Caller<T>): void {
-		const { resolve, reject, place } = caller;
+		const { resolve, reject, place, withoutForeignKeys } = caller;
 		this.#turns.take(async () => {
 			let turn: WriteTurn | undefined;
 			try {
 				if (this.#agreement !== undefined) turn = await this.#agreement.begin(true);
 				if (place !== undefined && (this.#standstill.holds || !place.isGranted))
 					return place.wait();
+				if (withoutForeignKeys) enforceForeignKeys(this.#connection, false);
 				const [ran] = await Promise.allSettled([this.#runAlone(() => run(turn))]);
+				// The transaction of an agreement is still open, and its next turn begins with foreign keys.
+				if (withoutForeignKeys && turn === undefined) enforceForeignKeys(this.#connection, true);
 				if (turn !== undefined && !(await turn.commit())) this.#takeTurn(run, caller);
 				else if (ran.status === 'fulfilled') resolve(ran.value);
 				else reject(ran.reason);

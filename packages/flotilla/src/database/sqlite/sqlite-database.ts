@@ -5,6 +5,7 @@ import type {
 	Database,
 	Databases,
 	Dialect,
+	ExclusiveOptions,
 	Isolation,
 	OpenDatabaseOptions,
 	PreparedTransaction,
@@ -144,10 +145,13 @@ export class SqliteDatabase implements Database {
 		return this.#snapshots.snapshot(bindAsyncContext(work));
 	}
 
-	exclusive<T>(work: (session: ScriptSession) => Promise<T>): Promise<T> {
+	exclusive<T>(
+		work: (session: ScriptSession) => Promise<T>,
+		options?: ExclusiveOptions,
+	): Promise<T> {
 		const rejection = this.#rejection(0);
 		if (rejection !== undefined) return Promise.reject(rejection);
-		return this.#commits.exclusive(bindAsyncContext(work));
+		return this.#commits.exclusive(bindAsyncContext(work), options);
 	}
 
 	/** Runs `use` while nothing else uses the writing connection. */

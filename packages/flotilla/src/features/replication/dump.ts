@@ -1,5 +1,6 @@
-import { withoutTextsAndComments } from '../../database/portable-sql.ts';
 import type { SqliteConnection } from '../../database/sqlite/sqlite-connection.ts';
+import { codeOf } from '../../sql/lexer.ts';
+import { hasPhrase } from '../../sql/tokens.ts';
 import { quoted, type Table, tablesOf } from './schema-rules.ts';
 
 /** The length at which a statement of a dump aims, and its most rows. */
@@ -40,7 +41,8 @@ function* rowsOf(connection: SqliteConnection, { name, sql, key }: Table): Gener
 	const found = connection.prepare('select name from pragma_table_info(?1)').all([name]);
 	const columns = found.map((column) => quoted(column.name));
 	const hasRowid =
-		!/\bwithout\s+rowid\b/i.test(withoutTextsAndComments(sql)) && !/"_rowid_"/i.test(`${columns}`);
+		!hasPhrase(codeOf(sql, 'sqlite'), 'without rowid') &&
+		!columns.some((column) => column.toLowerCase() === '"_rowid_"');
 	const order = hasRowid ? ['_rowid_'] : key;
 	const size = columns.map((column) => `ifnull(octet_length(${column}), 0)`).join(' + ');
 	/** Measures the rows before it reads them: earlier ones say nothing about their sizes. */

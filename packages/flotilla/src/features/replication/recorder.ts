@@ -1,4 +1,3 @@
-import { withoutTextsAndComments } from '../../database/portable-sql.ts';
 import { isSetBased } from '../../database/set-based.ts';
 import type {
 	ChangesetConnection,
@@ -6,17 +5,13 @@ import type {
 	SqliteStatement,
 	SqliteValue,
 } from '../../database/sqlite/sqlite-connection.ts';
+import { nameAfter, statementsIn } from '../../sql/ddl.ts';
+import { firstWordOf } from '../../sql/describe.ts';
+import { codeOf, type Token } from '../../sql/lexer.ts';
+import { replaced } from '../../sql/script.ts';
+import { beginsWith } from '../../sql/tokens.ts';
 import type { Step } from './entry.ts';
 import { checkDropped, guardTables, unreplicable } from './schema-rules.ts';
-
-const changesSchema = /^[\s;]*(?:create|alter|drop)\b/i;
-const runsCode =
-	/^\s*create\s+(?:temp\s+|temporary\s+)?(trigger|virtual\s+table)\s+(?:if\s+not\s+exists\s+)?(\w*)/i;
-/** These outlast the transaction, at one member only. `foreign_keys` has no effect in a transaction. */
-const changesConnection = /^\s*(?:attach\b|pragma\b(?!\s+foreign_key(?:s|_check)\b)\s*[\w.]*)/i;
-/** Up to the next semicolon outside of texts, names and comments. Only a trigger has others. */
-const statements =
-	/(?:[^;'"`[/-]+|'[^']*'|"[^"]*"|`[^`]*`|\[[^\]]*\]|--[^\n]*|\/\*[\s\S]*?\*\/|[^;])+/g;
 
 /**
  * The connection on which transactions run. It records changes of the schema as SQL, and all others as rows, so
@@ -75,7 +70,7 @@ export class Recorder implements SqliteConnection {
 	}
 
 	prepare(sql: string): SqliteStatement {
-		if (changesSchema.test(withoutTextsAndComments(sql))) {
+		if (changesSchema(codeOf(sql, 'sqlite'))) {
 			throw unreplicable('to change its schema in a transaction. Use a migration');
 		}
 		const statement = this.#connection.prepare(sql);
@@ -88,12 +83,11 @@ export class Recorder implements SqliteConnection {
 	}
 
 	exec(script: string): void {
-		for (const [sql] of script.matchAll(statements)) {
-			const code = withoutTextsAndComments(sql);
-			const setting = changesConnection.exec(code)?.[0].trim();
+		for (const { text: sql, tokens } of statementsIn(script, 'sqlite')) {
+			const setting = connectionSetting(tokens);
 			if (setting) throw unreplicable(`\`${setting}\`, which would reach only one member`);
-			if (changesSchema.test(code)) this.#changeSchema(sql, code);
-			else if (code.trim() !== '') {
+			if (changesSchema(tokens)) this.#changeSchema(sql, tokens);
+			else {
 				this.#record();
 				this.#connection.exec(sql);
 			}
@@ -125,7 +119,11 @@ export class Recorder implements SqliteConnection {
 	#withLiterals(sql: string, values: readonly SqliteValue[]): string {
 		const quote = this.#connection.prepare('select quote(?1) as literal');
 		const literals = values.map((value) => quote.all([value])[0]?.literal);
-		return sql.replaceAll(/\?(\d+)/g, (_, number) => `(${literals[number - 1]})`);
+		const parameters = codeOf(sql, 'sqlite').filter(({ kind }) => kind === 'parameter');
+		return replaced(
+			sql,
+			parameters.map((one) => ({ ...one, text: `(${literals[Number(one.value.slice(1)) - 1]})` })),
+		);
 	}
 
 	/** Nothing precedes the first savepoint. After a later one, the open changeset leaves out what was rolled back. */
@@ -135,17 +133,17 @@ export class Recorder implements SqliteConnection {
 		this.#record();
 	}
 
-	#changeSchema(sql: string, code: string): void {
-		const [, kind, name] = runsCode.exec(code) ?? [];
-		if (kind !== undefined) {
-			throw unreplicable(`the ${kind.toLowerCase()} ${name}. Do its work in the transactions`);
+	#changeSchema(sql: string, tokens: readonly Token[]): void {
+		for (const kind of ['trigger', 'virtual table']) {
+			const code = nameAfter(tokens, `create temp|temporary? ${kind}`);
+			if (code) throw unreplicable(`the ${kind} ${code.name}. Do its work in the transactions`);
 		}
 		// A changeset knows one form of each table.
 		this.stop();
 		const before = this.#schemaVersion();
 		this.#connection.exec(sql);
 		if (this.#schemaVersion() === before) return;
-		if (/^\s*drop\s+table\b/i.test(code)) checkDropped(this.#connection);
+		if (beginsWith(tokens, 'drop table')) checkDropped(this.#connection);
 		this.#steps.push(sql);
 		this.#isGuarded = false;
 	}
@@ -153,6 +151,19 @@ export class Recorder implements SqliteConnection {
 	#schemaVersion(): unknown {
 		return this.#connection.prepare('pragma schema_version').all([])[0]?.schema_version;
 	}
+}
+
+function changesSchema(tokens: readonly Token[]): boolean {
+	return ['create', 'alter', 'drop'].includes(firstWordOf(tokens));
+}
+
+/** Names a statement that outlasts the transaction, at one member only. `foreign_keys` has no effect in a transaction. */
+function connectionSetting(tokens: readonly Token[]): string | undefined {
+	if (beginsWith(tokens, 'attach')) return 'attach';
+	const name = nameAfter(tokens, 'pragma')?.name;
+	if (name === undefined || name === 'foreign_keys' || name === 'foreign_key_check')
+		return undefined;
+	return `pragma ${name}`;
 }
 
 function withRun(statement: SqliteStatement, run: SqliteStatement['run']): SqliteStatement {

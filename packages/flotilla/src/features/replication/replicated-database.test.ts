@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync, rmSync } from 'node:fs';
 import { after, before, describe, test } from 'node:test';
+import { migrate } from '../../database/migrate.ts';
 import type { Database } from '../../host/database.ts';
+import { nodeHost } from '../../node/node-host.ts';
 import { openSqliteWriter } from '../../node/sqlite-connection.ts';
 import { replaceMember } from '../consensus/administration.ts';
 import { freeAddresses, until } from '../consensus/testing-group.ts';
@@ -81,6 +83,28 @@ describe('a replicated database', () => {
 		const rows = await read(a, 'select * from t where m is not null');
 		assert.equal(rows[0], 'a;b');
 		assert.deepEqual(await read(b, 'select * from t'), rows);
+	});
+
+	test('rebuilds a table at all members, and keeps the rows that refer to it', async () => {
+		const [a, b] = await copies(`create table t (id int primary key); insert into t values (1), (2);
+			create table child (id int primary key references t on delete cascade); insert into child select id from t`);
+		const migrating = (sql: string) =>
+			migrate(
+				a,
+				{ platform: [], service: [{ name: '1', sql }], declaration: { dialect: 'sqlite' } },
+				nodeHost(),
+			);
+		await assert.rejects(
+			migrating('alter table t rename to old; create table t (id int primary key); drop table old'),
+			/Create the copy under another name/,
+		);
+		const rebuild = (rows: string) => `PRAGMA defer_foreign_keys=ON; PRAGMA foreign_keys=OFF;
+			create table copy (id int primary key, n int); insert into copy (id) select id from t where ${rows};
+			drop table t; alter table copy rename to t; PRAGMA foreign_keys=ON; PRAGMA defer_foreign_keys=OFF;`;
+		await assert.rejects(migrating(rebuild('id = 1')), /leaves 1 rows of 'child'/);
+		await migrating(rebuild('true'));
+		await write(a, 'delete from t where id = 1 and n is null');
+		for (const one of [a, b]) assert.deepEqual(await read(one, 'select id from child'), [2]);
 	});
 
 	for (const [sql, reason] of [

@@ -4,6 +4,7 @@ import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type {
 	Database,
 	Dialect,
+	ExclusiveOptions,
 	Isolation,
 	PreparedTransaction,
 	QueueLimit,
@@ -76,8 +77,11 @@ export class ReplicatedDatabase implements Database {
 		return found === undefined ? [] : [{ id: found.id, ageMs: found.ageMs }];
 	}
 
-	exclusive<T>(work: (session: ScriptSession) => Promise<T>): Promise<T> {
-		return this.#writes.exclusive(work);
+	exclusive<T>(
+		work: (session: ScriptSession) => Promise<T>,
+		options?: ExclusiveOptions,
+	): Promise<T> {
+		return this.#writes.exclusive(work, options);
 	}
 
 	notify(message: string): void {

@@ -1,6 +1,7 @@
-import { withoutTextsAndComments } from '../../database/portable-sql.ts';
 import type { SqliteConnection } from '../../database/sqlite/sqlite-connection.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
+import { codeOf } from '../../sql/lexer.ts';
+import { hasPhrase } from '../../sql/tokens.ts';
 
 /** A table of a service or of the platform. */
 export interface Table {
@@ -85,7 +86,7 @@ export function checkContent(connection: SqliteConnection): void {
 
 function checkTable({ name, sql, key }: Table): void {
 	if (key.length === 0) throw unreplicable(`the table ${name}, which has no primary key. Add one`);
-	if (/\bon\s+conflict\b/i.test(withoutTextsAndComments(sql))) {
+	if (hasPhrase(codeOf(sql, 'sqlite'), 'on conflict')) {
 		throw unreplicable(`\`on conflict\` in the table ${name}. Move it into the statements`);
 	}
 }
@@ -94,7 +95,8 @@ function checkTable({ name, sql, key }: Table): void {
 export function checkDropped(connection: SqliteConnection): void {
 	const select = `
 		select t.name, k."table" as parent from sqlite_schema t, pragma_foreign_key_list(t.name) k
-		where t.type = 'table' and k.on_delete not in ('NO ACTION', 'RESTRICT')
+		where (select foreign_keys from pragma_foreign_keys) and t.type = 'table'
+			and k.on_delete not in ('NO ACTION', 'RESTRICT')
 			and lower(k."table") not in (select lower(name) from sqlite_schema)`;
 	const [child] = connection.prepare(select).all([]);
 	if (child === undefined) return;

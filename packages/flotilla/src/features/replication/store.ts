@@ -1,3 +1,4 @@
+import { enforceForeignKeys } from '../../database/sqlite/foreign-keys.ts';
 import type { ChangesetConnection } from '../../database/sqlite/sqlite-connection.ts';
 import { SqliteDatabase, type SqliteFile } from '../../database/sqlite/sqlite-database.ts';
 import { isConstraint, isDiskFailure, isFatal } from '../../database/sqlite/sqlite-errors.ts';
@@ -72,7 +73,7 @@ export class Store {
 	hold(): Promise<() => void> {
 		return new Promise((resolve, reject) => {
 			const held = (): Promise<void> => {
-				this.#writer.exec('pragma foreign_keys = on');
+				enforceForeignKeys(this.#writer, true);
 				this.#writer.exec('pragma ignore_check_constraints = off');
 				return new Promise((release) => resolve(release));
 			};
@@ -179,7 +180,7 @@ export class Store {
 
 	#begin(): void {
 		// Changesets have the rows that cascades changed, so these must not run again.
-		this.#writer.exec('pragma foreign_keys = off');
+		enforceForeignKeys(this.#writer, false);
 		// The transaction has passed the checks. One that reads the time could fail later, at every member.
 		this.#writer.exec('pragma ignore_check_constraints = on');
 		this.#writer.exec('begin immediate');

@@ -47,7 +47,10 @@ test('a client resumes after its last event, and gets only its own', async () =>
 			headers: { authorization: 'Bearer ada', 'last-event-id': id },
 		});
 	for (const to of ['ada', 'bob', 'ada']) await post({ to });
-	const response = await resume('mailbox:1');
+	const peek = (await resume('mailbox:0')).body?.pipeThrough(new TextDecoderStream()).getReader();
+	const [, epoch] = /id: mailbox:1(\S+)/.exec((await peek?.read())?.value ?? '') ?? [];
+	await peek?.cancel();
+	const response = await resume(`mailbox:1${epoch}`);
 	for (const to of ['bob', 'ada']) await post({ to });
 	let text = '';
 	for await (const chunk of response.body?.pipeThrough(new TextDecoderStream()) ?? []) {
@@ -55,9 +58,9 @@ test('a client resumes after its last event, and gets only its own', async () =>
 		if (text.includes('mailbox:5') && text.endsWith('\n\n')) break;
 	}
 	const event = (id: string) => `id: ${id}\ndata: {"token":"${id}","data":{"to":"ada"}}\n\n`;
-	assert.equal(text, event('mailbox:3') + event('mailbox:5'));
+	assert.equal(text, event(`mailbox:3${epoch}`) + event(`mailbox:5${epoch}`));
 	assert.equal((await fetch(url, { headers: { 'last-event-id': 'mailbox:1' } })).status, 401);
-	for (const forged of ['nonsense', 'mailbox:99', 'payments:1']) {
+	for (const forged of ['nonsense', `mailbox:99${epoch}`, 'payments:1']) {
 		assert.match(await (await resume(forged)).text(), /FLOTILLA_POSITION_INVALID/);
 	}
 });

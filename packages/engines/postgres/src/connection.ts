@@ -17,6 +17,7 @@ import { Pipeline, type Role, Step } from './pipeline.ts';
 import { connectionError, isUnknownTransaction, onStandby } from './postgres-errors.ts';
 import { READ_ONLY, WRITABLE_CHECK } from './read-only.ts';
 import { resultOf } from './result.ts';
+import { requiringRun, selectRun } from './server-run.ts';
 import {
 	applying,
 	migrationSettingsOf,
@@ -85,6 +86,7 @@ export interface ConnectionOptions extends ClientOptions, SettingsOptions {
  * leaves nothing behind.
  */
 export class PostgresConnection implements ServerConnection {
+	serverRun: string | undefined;
 	readonly #options: ConnectionOptions;
 	readonly #client: Client;
 	readonly #pipeline: Pipeline;
@@ -119,7 +121,7 @@ export class PostgresConnection implements ServerConnection {
 		);
 		try {
 			await connection.#configure(processId);
-			await connection.#verify();
+			await Promise.all([connection.#verify(), connection.#identify()]);
 			options.siblings?.add(connection);
 			return connection;
 		} catch (error) {
@@ -202,6 +204,14 @@ export class PostgresConnection implements ServerConnection {
 		if (isolation !== null && isolation !== isolationOf(this.#options)) {
 			throw lostSetting('default_transaction_isolation', isolation);
 		}
+	}
+
+	async #identify(): Promise<void> {
+		const run = String((await this.execute(selectRun)).rows[0]?.run);
+		this.serverRun = run;
+		// Any standby may serve a read.
+		if (this.#localSettings === undefined || this.#options.isReplica) return;
+		this.#localSettings = unprepared(`${this.#localSettings.text}, ${requiringRun(run)}`);
 	}
 
 	get isLost(): boolean {

@@ -14,6 +14,7 @@ import {
 	skipped,
 } from './postgres-errors.ts';
 import { READ_ONLY, showsReadOnly } from './read-only.ts';
+import { isOtherRun } from './server-run.ts';
 import type { PostgresStatement } from './statement-texts.ts';
 
 /**
@@ -344,6 +345,7 @@ export class Pipeline {
 		this.#isSubmitted = this.#isPinned;
 		const { steps, error } = flight;
 		if (this.#showsReadOnly(flight)) this.#landReadOnly(flight);
+		else if (error !== undefined && isOtherRun(error)) this.#landElsewhere(flight, error);
 		else if (error !== undefined) this.#landFailed(flight, error, status);
 		else {
 			if (flight.endsWithDescribe) this.#queue.unshift(steps.pop() as Step);
@@ -367,6 +369,14 @@ export class Pipeline {
 			this.#finish(step, index <= last ? undefined : error);
 		this.lose(error);
 		this.#options.onReadOnly();
+	}
+
+	/** The failed step begins its transaction, so nothing from there on has taken effect. */
+	#landElsewhere({ steps, completed }: Flight, cause: Error): void {
+		const error = connectionError(this.#options.name, cause);
+		for (const [index, step] of steps.entries())
+			this.#finish(step, index < completed ? undefined : error);
+		this.lose(cause);
 	}
 
 	#landFailed({ steps, parsing, completed }: Flight, cause: Error, status: string): void {

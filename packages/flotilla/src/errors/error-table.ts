@@ -368,10 +368,11 @@ export const errorTable = {
 		remedy: 'Pass the token exactly as you received it.',
 	},
 	FLOTILLA_POSITION_EXPIRED: {
-		when: 'Events were deleted from the log before an event reader had read them.',
+		when: 'Events were deleted from the log before an event reader had read them, or the log has lost the event of a token in a failover or a restore.',
 		effect: 'none',
 		status: 410,
-		remedy: 'Start a new reader and reload the state, or raise `eventRetentionMs`.',
+		remedy:
+			'Start a new reader and reload the state. If events were deleted, consider a longer `eventRetentionMs`.',
 	},
 	FLOTILLA_PROJECTION_BEHIND: {
 		when: 'A projection did not catch up with the token of a read in time, or is still being built.',

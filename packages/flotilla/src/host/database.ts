@@ -26,6 +26,8 @@ export interface Database {
 	 * Absent if the engine has no connections to run out of.
 	 */
 	readonly reserved?: Transactions | undefined;
+	/** Absent if the database cannot go back in time while this process has it open. */
+	readonly continuity?: Continuity | undefined;
 
 	/**
 	 * Runs `work` in one read-write transaction. Commits it, or rolls it back if `work` rejects.
@@ -107,6 +109,25 @@ export interface Database {
 export interface ExclusiveOptions {
 	/** Whether SQLite neither checks foreign keys nor runs their actions, as a table rebuild needs. PostgreSQL ignores it. */
 	readonly withoutForeignKeys?: boolean;
+}
+
+/**
+ * One run of a server loses no commit. Any other run may have an earlier state: after a failover, a point-in-time recovery
+ * or a restore. So a connection that reaches another run is a break, after which nothing in memory is known to be stored.
+ *
+ * At a break the connections to the former run close, the listeners run, and the resumptions commit. Only then does any
+ * function of a transaction or snapshot run on the new one, also a function that was queued earlier.
+ */
+export interface Continuity {
+	/** The number of breaks so far. A function that writes from memory compares it with the number at which it has read. */
+	readonly breaks: number;
+	/** Adds a listener that forgets what it has read. It must not throw. */
+	onBreak(listener: () => void): void;
+	/**
+	 * Adds work to the first transaction after each break, which is `read-committed`. It must issue all its statements at
+	 * once, and need no lock that a prepared transaction can hold. It runs again after a failure.
+	 */
+	onResume(work: (session: SqlSession) => Promise<unknown>): void;
 }
 
 /** The part of a database that runs transactions. */

@@ -18,6 +18,12 @@ export interface ServerConnection {
 	/** Whether either side has ended the connection. It must not be used again. */
 	readonly isLost: boolean;
 
+	/**
+	 * Identifies the run of the server that all its transactions reach: two connections have the same one only if no commit
+	 * can have been lost between them. If a pooler leads a transaction to another run, the connection is lost instead.
+	 */
+	readonly serverRun?: string | undefined;
+
 	/** Calls `listener` once when the connection ends. Replaces the previous listener. */
 	onLost(listener: () => void): void;
 

@@ -2,6 +2,7 @@ import { bindAsyncContext } from '../../context/async-context.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { Clock } from '../../host/clock.ts';
 import type {
+	Continuity,
 	Database,
 	Dialect,
 	ExclusiveOptions,
@@ -26,6 +27,7 @@ import { GroupPolicy } from './group-policy.ts';
 import { GroupQueue, type GroupQueueParts } from './group-queue.ts';
 import { Notifications } from './notifications.ts';
 import type { ServerConnection, TransactionStart } from './server-connection.ts';
+import { ServerContinuity } from './server-continuity.ts';
 import { type ReplicaServer, ServerReplica } from './server-replica.ts';
 import { ServerTransaction } from './server-transaction.ts';
 import { SnapshotQueue, type SnapshotQueueParts } from './snapshot-queue.ts';
@@ -69,6 +71,7 @@ export class ServerDatabase implements Database {
 	readonly dialect: Dialect;
 	readonly shared: boolean = true;
 	readonly reserved: Transactions | undefined;
+	readonly continuity: Continuity;
 	readonly #options: ServerDatabaseOptions;
 	readonly #pool: ConnectionPool;
 	readonly #reservedPool: ConnectionPool | undefined;
@@ -85,19 +88,26 @@ export class ServerDatabase implements Database {
 
 	/** Rejects with the error of opening the first connection. */
 	static async open(options: ServerDatabaseOptions): Promise<ServerDatabase> {
-		const { connect, clock, isAlone } = options;
+		const { name, clock, isAlone } = options;
+		const continuity = new ServerContinuity(name, options.connect);
+		const { connect } = continuity;
 		const notifications = isAlone
 			? new Notifications(connect, clock)
 			: await Notifications.open(connect, clock);
-		return new ServerDatabase(options, notifications);
+		return new ServerDatabase({ ...options, connect }, notifications, continuity);
 	}
 
-	private constructor(options: ServerDatabaseOptions, notifications: Notifications) {
+	private constructor(
+		options: ServerDatabaseOptions,
+		notifications: Notifications,
+		continuity: Continuity,
+	) {
 		const { name, dialect, connect, connectionsMax, clock, endOfTurn } = options;
 		this.name = name;
 		this.dialect = dialect;
 		this.#options = options;
 		this.#notifications = notifications;
+		this.continuity = continuity;
 		this.#conflictRetry = conflictRetryOf(options);
 		const { queuedMax = defaultLimits.queuedTransactions } = options;
 		const hasReserve = connectionsMax >= 3;

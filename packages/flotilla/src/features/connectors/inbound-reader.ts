@@ -79,6 +79,8 @@ export class InboundReader {
 		const { client, inbound } = this.#parts;
 		const count = connectorLimits.batchSize;
 		let after = await this.inbox.cursor();
+		const { continuity } = this.inbox.database;
+		const breaks = continuity?.breaks;
 		if (!this.#task.isActive) return;
 		// An earlier attempt can only have ended in the first batch.
 		let mayHaveRun = true;
@@ -87,7 +89,7 @@ export class InboundReader {
 			count,
 			onDropped: this.#onDropped,
 		})) {
-			if (!this.#task.isActive) return;
+			if (!this.#task.isActive || continuity?.breaks !== breaks) return;
 			if (messages.length > 0) {
 				if ((await this.#lease?.claim()) === false) return;
 				this.#isTaking = true;

@@ -95,9 +95,9 @@ export class Inbox {
 		const { inbound, host, unit } = this.#parts;
 		const { cursor } = (evaluated.at(-1) as Evaluated).message;
 		const outcomes = await this.#enter(evaluated, async (t) => {
-			const { changes } = await t.run`
-				insert into feed_cursors (topic, place) values (${inbound.topic}, ${cursor})
-				on conflict (topic) do update set place = ${cursor} where feed_cursors.place = ${after ?? ''}`;
+			const { changes } = await (after === undefined
+				? t.run`insert into feed_cursors (topic, place) values (${inbound.topic}, ${cursor}) on conflict (topic) do nothing`
+				: t.run`update feed_cursors set place = ${cursor} where topic = ${inbound.topic} and place = ${after}`);
 			if (changes === 0) return false;
 			await t.run`
 				delete from feed_seen where digest in (

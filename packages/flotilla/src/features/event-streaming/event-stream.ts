@@ -4,9 +4,10 @@ import type { Contract } from '../../contract/contract.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { Clock } from '../../host/clock.ts';
 import type { EventReaderOptions, ReadStart, RecordedEvent } from '../../service/event-stream.ts';
+import { isSameMark, type Mark, markAt, standingOf } from '../events/epochs.ts';
 import { eventLimits } from '../events/limits.ts';
 import { readData } from '../events/stored-data.ts';
-import { latest, parseToken, tokenText } from '../events/token.ts';
+import { latest, lostMark, parseToken, tokenText } from '../events/token.ts';
 import type { FollowedLog } from './followed-log.ts';
 import { streamingLimits } from './limits.ts';
 import type { Page, PageEvent, PageRequest } from './log-pages.ts';
@@ -30,32 +31,45 @@ export async function* streamEvents(
 	const { emitter, log } = parts;
 	const types = typesOf(emitter, only);
 	const wanted = { events: [...types.keys()], count: eventLimits.readBatchSize };
-	let after = await retryWhileUnavailable(parts, () => positionBefore(from, parts));
+	let cursor = await retryWhileUnavailable(parts, () => markBefore(from, parts));
+	// The cursor also passes events that the consumer does not get. It does not matter if those are lost.
+	const shown = { mark: cursor };
 	for (let isLive = false; ; ) {
 		// Live streams of different keys share their pages.
-		const request: PageRequest = { ...wanted, after, key: isLive ? undefined : key };
+		const request: PageRequest = {
+			...wanted,
+			after: cursor.position,
+			key: isLive ? undefined : key,
+		};
 		const page = await retryWhileUnavailable(parts, () => log.page(request));
-		if (after > page.head) throw invalid(emitter, `it ends at position ${page.head}`);
-		if (after + 1 < page.first) throw expired(emitter, after);
-		after = yield* eventsOf(page, { ...parts, types, key });
-		isLive = after === page.head;
+		const standing = standingOf(cursor, page);
+		if (standing === 'lost' && shown.mark.position < cursor.position) {
+			[cursor, isLive] = [shown.mark, false];
+			continue;
+		}
+		if (standing === 'lost') throw lostMark(emitter.name, cursor);
+		if (standing === 'beyond') throw invalid(emitter, `it ends at position ${page.head}`);
+		if (standing === 'deleted') throw expired(emitter, cursor.position);
+		if (shown.mark === cursor) shown.mark = markAt(page, cursor.position);
+		cursor = markAt(page, yield* eventsOf(page, { ...parts, types, key, shown }));
+		isLive = cursor.position === page.head;
 		if (!isLive) continue;
-		// A head before the cursor may be that of a restored log, which the next page shows.
-		while ((log.head ?? after) === after)
+		// Any other head may be that of a log that went back, which the next page shows.
+		while (isSameMark(log.head ?? cursor, cursor))
 			await retryWhileUnavailable(parts, () => log.changed(log.head));
 	}
+}
+
+interface Reading extends EventStreamParts, Pick<PageRequest, 'key'> {
+	readonly types: ReadonlyMap<string, EventType>;
+	/** The last event that the consumer has got, or its start. */
+	readonly shown: { mark: Mark };
 }
 
 /** Yields the wanted events of a page, and returns the position that it has reached. */
 async function* eventsOf(
 	page: Page,
-	{
-		clock,
-		cancellation,
-		types,
-		key,
-	}: EventStreamParts &
-		Pick<PageRequest, 'key'> & { readonly types: ReadonlyMap<string, EventType> },
+	{ clock, cancellation, types, key, shown }: Reading,
 ): AsyncGenerator<RecordedEvent, number, undefined> {
 	const staleAtMs = clock.monotonicMs() + streamingLimits.personalPageTtlMs;
 	for (const event of page.events) {
@@ -63,7 +77,8 @@ async function* eventsOf(
 		if (key !== undefined && event.orderingKey !== key) continue;
 		const type = types.get(event.event) as EventType;
 		if (type.personal !== undefined && clock.monotonicMs() >= staleAtMs) return event.position - 1;
-		yield await streamed(type, event);
+		shown.mark = markAt(page, event.position);
+		yield await streamed(type, event, shown.mark);
 	}
 	return page.until;
 }
@@ -85,28 +100,29 @@ function typesOf(
 	);
 }
 
-async function positionBefore(
-	from: ReadStart,
-	{ emitter, log }: EventStreamParts,
-): Promise<number> {
+async function markBefore(from: ReadStart, { emitter, log }: EventStreamParts): Promise<Mark> {
 	if (from === 'now') return log.position({ place: latest });
-	if (from === 'start') return (await log.page({ after: 0, events: [], count: 1 })).first - 1;
+	if (from === 'start') {
+		const { first } = await log.page({ after: 0, events: [], count: 1 });
+		return { position: first - 1, epoch: undefined };
+	}
 	if ('time' in from) {
 		if (Number.isNaN(from.time.getTime())) throw invalid(emitter, 'the time is an invalid date');
 		return log.position({ beforeMs: from.time.getTime() });
 	}
 	if ('position' in from) {
-		if (/^[1-9]\d{0,14}$/.test(String(from.position))) return from.position - 1;
+		if (/^[1-9]\d{0,14}$/.test(String(from.position)))
+			return { position: from.position - 1, epoch: undefined };
 		throw invalid(emitter, `${from.position} is not a whole number from 1`);
 	}
 	const { service, place } = parseToken(from.token);
-	if (service === emitter.name && typeof place === 'number') return place;
+	if (service === emitter.name && typeof place !== 'string') return place;
 	throw invalid(emitter, `the token '${from.token}' does not come from one of its streams`);
 }
 
-async function streamed(type: EventType, event: PageEvent): Promise<RecordedEvent> {
+async function streamed(type: EventType, event: PageEvent, place: Mark): Promise<RecordedEvent> {
 	const { id, position, orderingKey: key, emittedAtMs, tenant } = event;
-	const token = tokenText({ service: type.service, place: position });
+	const token = tokenText({ service: type.service, place });
 	return {
 		name: type.name,
 		data: await readData(type, event),

@@ -33,7 +33,7 @@ test('a stream begins at the start, a position, a time or a token, and continues
 	const now = first(notes, 1, { from: 'now' });
 	const all = first(notes, 6, { from: 'start' });
 	assert.equal(await first(notes, 2, { from: { position: 2 } }), 'bc');
-	assert.equal(await first(notes, 2, { from: { token: 'notes:2' } }), 'cd');
+	assert.equal(await first(notes, 2, { from: { token: await notes.tokenAt(2) } }), 'cd');
 	await notes.write(['f']);
 	assert.deepEqual([await all, await now], ['abcdef', 'f']);
 });
@@ -51,7 +51,13 @@ test('a stream has only the wanted events, however many others lie between', asy
 test('a stream rejects a start that its log never had', async () => {
 	await using notes = new TestedNotes();
 	await notes.start();
-	const tokens = ['', 'notes:2', 'others:1', await notes.write(['a'])].map((token) => ({ token }));
+	const tokens = [
+		'',
+		await notes.write(['a']),
+		await notes.tokenAt(2),
+		'notes:1.x',
+		'others:1',
+	].map((token) => ({ token }));
 	for (const from of [
 		...tokens,
 		{ position: 0 },
@@ -62,7 +68,7 @@ test('a stream rejects a start that its log never had', async () => {
 	}
 });
 
-test('a waiting stream fails when its log is restored from an older backup', async () => {
+test('a waiting stream fails when the end of its log is deleted by hand', async () => {
 	await using notes = new TestedNotes();
 	await notes.start();
 	await notes.write([...'abc']);
@@ -86,10 +92,10 @@ test('a stream fails where retention has overtaken it, having read no more than 
 	await notes.until(0, async () => (await notes.operate('events/log', { last: 2 })).length === 1);
 	assert.equal((await slow.next()).value.position, 2);
 	await assert.rejects(slow.next(), { code: 'FLOTILLA_POSITION_EXPIRED' });
-	await assert.rejects(first(notes, 1, { from: { token: 'notes:2' } }), {
+	await assert.rejects(first(notes, 1, { from: { token: await notes.tokenAt(2) } }), {
 		code: 'FLOTILLA_POSITION_EXPIRED',
 	});
-	for (const from of ['start', { token: 'notes:3' }, { time: new Date(0) }] as const)
+	for (const from of ['start', { token: await notes.tokenAt(3) }, { time: new Date(0) }] as const)
 		assert.equal(await first(notes, 1, { from }), 'd');
 });
 
@@ -103,7 +109,7 @@ test('gaps between positions cost a stream nothing, and do not count as deleted 
 	await notes.spread();
 	for (const from of ['start', { position: 1 }, { token: 'notes:0' }] as const)
 		assert.equal(await first(notes, 3, { from }), 'abc');
-	for (const from of [{ position: 2_000_001 }, { token: 'notes:2000000' }, { time }])
+	for (const from of [{ position: 2_000_001 }, { token: await notes.tokenAt(2000000) }, { time }])
 		assert.equal(await first(notes, 1, { from }), 'c');
 	assert.equal(await first(notes, 1, { from: 'start', key: 'bob' }), 'c');
 	// One page for each stream, and one more to find 'start'.
@@ -117,7 +123,8 @@ test('a stream expires exactly if an event after its cursor was deleted, also be
 	await notes.spread();
 	notes.clock.advance(eventLimits.sweepIntervalMs);
 	await notes.until(0, async () => (await notes.operate('events/log', { last: 2 })).length === 1);
-	const after = (position: number) => first(notes, 1, { from: { token: `notes:${position}` } });
+	const after = async (position: number) =>
+		first(notes, 1, { from: { token: await notes.tokenAt(position) } });
 	assert.equal(await after(2_000_000), 'c');
 	await assert.rejects(after(1_999_999), { code: 'FLOTILLA_POSITION_EXPIRED' });
 

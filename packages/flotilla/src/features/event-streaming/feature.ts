@@ -37,14 +37,16 @@ class Streams implements FeatureInstance {
 				count: whole(fields, 'count'),
 			}),
 		),
-		'log-head': this.#handler(async (log, fields) => ({
-			position: await log.head(optional(fields, 'known', whole)),
-		})),
-		'log-position': this.#handler(async (log, fields) => ({
-			position: await (fields.place === undefined
-				? log.positionBefore(number(fields, 'beforeMs'))
-				: log.positionOf(text(fields, 'place'))),
-		})),
+		'log-head': this.#handler((log, fields) => {
+			const position = optional(fields, 'known', whole);
+			const epoch = optional(fields, 'epoch', text);
+			return log.head(position === undefined ? undefined : { position, epoch });
+		}),
+		'log-position': this.#handler(async (log, fields) =>
+			fields.place === undefined
+				? { position: await log.positionBefore(number(fields, 'beforeMs')) }
+				: log.positionOf(text(fields, 'place')),
+		),
 		'log-delivered': this.#handler(async (log, fields) => ({
 			id: await log.lastDelivered(text(fields, 'reader'), text(fields, 'event')),
 		})),

@@ -14,6 +14,7 @@ import {
 	whole,
 } from '../../transport/fields.ts';
 import { malformed } from '../../transport/frame.ts';
+import type { Epoch, Mark } from '../events/epochs.ts';
 import { streamingLimits } from './limits.ts';
 import type { Page, PageEvent, PageRequest } from './log-pages.ts';
 
@@ -37,23 +38,23 @@ export function isTransient(error: unknown): boolean {
 export class FollowedLog {
 	readonly #parts: FollowedLogParts;
 	readonly #pages = new Map<string, Promise<Page>>();
-	#head: number | undefined;
+	#head: Mark | undefined;
 	#poll: Promise<void> | undefined;
 
 	constructor(parts: FollowedLogParts) {
 		this.#parts = parts;
 	}
 
-	/** The newest position that was heard of; `undefined` while the log cannot be reached. */
-	get head(): number | undefined {
+	/** The end of the log as it was last heard of; `undefined` while the log cannot be reached. */
+	get head(): Mark | undefined {
 		return this.#head;
 	}
 
 	/** Resolves when `head` may differ from `known`, within some seconds. Never rejects. */
-	changed(known: number | undefined): Promise<void> {
-		this.#poll ??= this.#ask('log-head', { known })
+	changed(known: Mark | undefined): Promise<void> {
+		this.#poll ??= this.#ask('log-head', { known: known?.position, epoch: known?.epoch })
 			.then((result) => {
-				this.#head = whole(result, 'position');
+				this.#head = decodeMark(result);
 			})
 			.catch(() => this.#sleep())
 			.finally(() => (this.#poll = undefined));
@@ -69,8 +70,8 @@ export class FollowedLog {
 	}
 
 	/** Finds a position that includes the place of a token, or the last one before a time. */
-	async position(of: { readonly place: string } | { readonly beforeMs: number }): Promise<number> {
-		return whole(await this.#ask('log-position', of), 'position');
+	async position(of: { readonly place: string } | { readonly beforeMs: number }): Promise<Mark> {
+		return decodeMark(await this.#ask('log-position', of));
 	}
 
 	/** Finds the id of the last event with an address that the subscribers of this service have got. */
@@ -85,9 +86,11 @@ export class FollowedLog {
 	}
 
 	async #read(request: PageRequest): Promise<Page> {
+		const known = this.#head;
 		const page = decodePage(await this.#ask('log-page', request));
 		// The response may have been in flight for longer than that of the poll.
-		if (page.head > (this.#head ?? 0)) this.#head = page.head;
+		if (this.#head === known || page.head > (this.#head?.position ?? 0))
+			this.#head = { position: page.head, epoch: page.headEpoch };
 		return page;
 	}
 
@@ -115,7 +118,19 @@ function decodePage(fields: Fields): Page {
 		until: whole(fields, 'until'),
 		first: whole(fields, 'first'),
 		head: whole(fields, 'head'),
+		headEpoch: optional(fields, 'headEpoch', text),
+		epochs: fields.epochs === undefined ? undefined : decodeEpochs(fields.epochs),
 	};
+}
+
+function decodeEpochs(epochs: unknown): readonly Epoch[] {
+	if (!Array.isArray(epochs) || !epochs.every(isObject))
+		throw malformed("'epochs' is not a list of objects");
+	return epochs.map((one) => ({ after: whole(one, 'after'), name: text(one, 'name') }));
+}
+
+function decodeMark(fields: Fields): Mark {
+	return { position: whole(fields, 'position'), epoch: optional(fields, 'epoch', text) };
 }
 
 function decodeEvent(fields: Fields): PageEvent {

@@ -3,6 +3,8 @@ import { sql } from '../../database/sql.ts';
 import type { Cryptography } from '../../host/cryptography.ts';
 import type { SqlSession } from '../../host/database.ts';
 import type { Service } from '../../service/service.ts';
+import { epochAt, epochsBetween, toEpochs } from '../events/epoch-table.ts';
+import type { LogExtent } from '../events/epochs.ts';
 import { eventLimits } from '../events/limits.ts';
 import { columns, newestPosition, type StoredEvent, toEvent } from '../events/log.ts';
 import { deletedUntil } from '../events/log-start.ts';
@@ -28,15 +30,13 @@ export type PageEvent = Pick<
 	readonly tenant: string | undefined;
 };
 
-/** A part of a log. */
-export interface Page {
+/** A part of a log, from the position that was asked for to `until`. */
+export interface Page extends LogExtent {
 	readonly events: readonly PageEvent[];
 	/** The log was read up to this position, which may be beyond the last of the events. */
 	readonly until: number;
-	/** No event at this position or after it has been deleted. The oldest event may come later, after a gap. */
-	readonly first: number;
-	/** The newest position. */
-	readonly head: number;
+	/** The epoch of `head`; `undefined` from an earlier release. */
+	readonly headEpoch: string | undefined;
 }
 
 /** Reads the next events in one statement. Their number, their bytes and the scanned rows are all bounded. */
@@ -65,8 +65,11 @@ export async function readPage(
 					window so_far as (order by position rows unbounded preceding)
 				) as sums where events >= ${count} or bytes >= ${streamingLimits.pageBytes}), scanned_until) as read_until
 			from scan
+		), extent as materialized (
+			select bounds.*, ${epochAt(sql`head`)} as head_epoch, ${epochsBetween(after, sql`read_until`)} as epochs
+			from bounds
 		)
-		select bounds.*, page.* from bounds left join (
+		select extent.*, page.* from extent left join (
 			select ${columns} from flotilla_log where ${wanted} and position <= (select read_until from bounds)
 		) as page on 1 = 1
 		order by page.position`);
@@ -77,6 +80,8 @@ export async function readPage(
 		until: Math.max(after, Number(rows[0]?.read_until)),
 		first: Number(rows[0]?.deleted_until) + 1,
 		head: Number(rows[0]?.head),
+		headEpoch: String(rows[0]?.head_epoch),
+		epochs: toEpochs(rows[0]?.epochs),
 	};
 }
 

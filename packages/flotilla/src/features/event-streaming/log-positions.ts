@@ -1,12 +1,12 @@
 import { sql } from '../../database/sql.ts';
 import type { SqlSession } from '../../host/database.ts';
+import { epochAt } from '../events/epoch-table.ts';
+import type { Mark } from '../events/epochs.ts';
 import { eventLimits } from '../events/limits.ts';
 import { streamingLimits } from './limits.ts';
 
-/** The end of a log. */
-export interface Head {
-	/** The newest position; 0 in an empty log. */
-	readonly head: number;
+/** The end of a log. Its position is 0 in an empty one. */
+export interface Head extends Mark {
 	/** The id of the last event that has committed and waits for its position. */
 	readonly unnumbered: string | undefined;
 }
@@ -17,9 +17,11 @@ export async function readHead(session: SqlSession): Promise<Head> {
 	// `+ 0` keeps a planner from walking back through the whole primary key.
 	const { rows } = await session.query(sql`
 		select ${head} as head,
+			${epochAt(head)} as epoch,
 			(select id from flotilla_log where position is null order by entry + 0 desc limit 1) as id`);
 	return {
-		head: Number(rows[0]?.head),
+		position: Number(rows[0]?.head),
+		epoch: String(rows[0]?.epoch),
 		unnumbered: (rows[0]?.id ?? undefined) as string | undefined,
 	};
 }
@@ -28,17 +30,20 @@ export async function readHead(session: SqlSession): Promise<Head> {
  * Finds a position at or after that of a committed event; `undefined` while it has none. Ids have no index,
  * which would slow every append. So only the newest events are searched: any other lies before them.
  */
-export async function positionOfEvent(
-	session: SqlSession,
-	id: string,
-): Promise<number | undefined> {
+export async function positionOfEvent(session: SqlSession, id: string): Promise<Mark | undefined> {
 	const older = sql`${head} - ${eventLimits.readBatchSize}`;
 	const { rows } = await session.query(sql`
-		select (select count(*) from flotilla_log where position is null and id = ${id}) as waits,
-			coalesce((
+		with found as materialized (
+			select coalesce((
 				select position from flotilla_log where position > ${older} and id = ${id}
-				order by position desc limit 1), ${older}) as position`);
-	return Number(rows[0]?.waits) > 0 ? undefined : Math.max(0, Number(rows[0]?.position));
+				order by position desc limit 1), ${older}) as position
+		)
+		select position, ${epochAt(sql`found.position`)} as epoch,
+			(select count(*) from flotilla_log where position is null and id = ${id}) as waits
+		from found`);
+	const { position, epoch, waits } = rows[0] ?? {};
+	if (Number(waits) > 0) return undefined;
+	return { position: Math.max(0, Number(position)), epoch: String(epoch) };
 }
 
 /**
@@ -46,7 +51,7 @@ export async function positionOfEvent(
  * roughly, because clocks differ. So it bisects for a somewhat earlier time, and reads on from there.
  */
 export async function positionBeforeTime(session: SqlSession, atMs: number): Promise<number> {
-	const newest = (await readHead(session)).head;
+	const newest = (await readHead(session)).position;
 	let [low, high] = [0, newest];
 	while (low < high) {
 		const middle = Math.ceil((low + high) / 2);

@@ -30,7 +30,7 @@ test('a long poll reads the head again after a commit of another instance, but n
 		onNotify.calls[0]?.arguments[0](message);
 		await setImmediate();
 	};
-	const head = log.head(0);
+	const head = log.head({ position: 0, epoch: undefined });
 	await notify(readersMessage);
 	assert.equal(snapshots.callCount(), 1);
 	await notify('');
@@ -42,5 +42,5 @@ test('a long poll reads the head again after a commit of another instance, but n
 	);
 	await notify(commitMessageOf(['a']));
 	assert.equal(snapshots.callCount(), 3);
-	assert.equal(await head, 1);
+	assert.equal((await head).position, 1);
 });

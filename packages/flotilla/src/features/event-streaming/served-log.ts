@@ -8,6 +8,7 @@ import type { Host } from '../../host/host.ts';
 import type { Service } from '../../service/service.ts';
 import type { UnitOfWork } from '../../work/unit-of-work.ts';
 import { ChangeSignal, isCommitMessage } from '../events/change-signal.ts';
+import { isSameMark, type Mark } from '../events/epochs.ts';
 import { eventLimits } from '../events/limits.ts';
 import { holdLog, lastDelivered } from '../events/readers.ts';
 import { latest } from '../events/token.ts';
@@ -47,18 +48,19 @@ export class ServedLog {
 		);
 	}
 
-	/** Resolves with the newest position when it is not the known one, or after `streamingLimits.longPollMs`. */
-	async head(known: number | undefined): Promise<number> {
-		return (await this.#until(({ head }) => head !== known)).head;
+	/** Resolves with the end of the log when it is not the known one, or after `streamingLimits.longPollMs`. */
+	async head(known: Mark | undefined): Promise<Mark> {
+		const { position, epoch } = await this.#until((head) => !known || !isSameMark(head, known));
+		return { position, epoch };
 	}
 
 	/** Finds a position that includes an event, or all committed ones. @param place An id, or `latest`. */
-	async positionOf(place: string): Promise<number> {
+	async positionOf(place: string): Promise<Mark> {
 		if (place === latest) {
-			const { head, unnumbered } = await this.#read(readHead);
+			const { unnumbered, ...head } = await this.#read(readHead);
 			return unnumbered === undefined ? head : this.positionOf(unnumbered);
 		}
-		let position: number | undefined;
+		let position: Mark | undefined;
 		const isFound = async (): Promise<boolean> => {
 			position = await this.#read((session) => positionOfEvent(session, place));
 			return position !== undefined;

@@ -1,4 +1,4 @@
-import { mkdtempDisposable } from 'node:fs/promises';
+import { mkdtempDisposable, readFile, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { z } from 'zod';
@@ -90,6 +90,31 @@ export class TestedNotes implements AsyncDisposable {
 			}),
 		);
 		return token;
+	}
+
+	/** Stops the service, and copies its database. The result stops it, and puts the copy back. */
+	async copy(): Promise<() => Promise<void>> {
+		await this.fleet.close();
+		const file = join(await this.path(), 'notes.sqlite');
+		const content = await readFile(file);
+		return async () => {
+			await this.fleet.close();
+			await writeFile(file, content);
+		};
+	}
+
+	/** Returns the token that a reader would get at a position of the newest epoch. */
+	async tokenAt(position: number): Promise<string> {
+		const Epoch = z.object({ number: z.int(), nonce: z.string() });
+		const { number, nonce } = await this.call(({ read }) =>
+			read(
+				(t) =>
+					t.one(
+						Epoch,
+					)`select number, nonce from flotilla_epochs order by after_position desc limit 1`,
+			),
+		);
+		return `notes:${position}.${number}-${nonce}`;
 	}
 
 	/** Multiplies all positions by a million, which leaves a gap before each event. */

@@ -9,9 +9,9 @@
 
 import { batched, rowSource } from '../../database/batched-rows.ts';
 import { issue } from '../../database/issue.ts';
-import { singleStatement } from '../../database/single-statement.ts';
+
 import { type Sql, sql } from '../../database/sql.ts';
-import type { BatchKind, Database, Dialect, SqlSession } from '../../host/database.ts';
+import type { BatchKind, Dialect, SqlSession } from '../../host/database.ts';
 import { eventLimits } from './limits.ts';
 import {
 	columns,
@@ -210,20 +210,15 @@ export async function numberPending(
 	return rows.map(toEvent).sort((left, right) => left.position - right.position);
 }
 
-/** Moves PostgreSQL's sequence past the log. A copy by logical replication or by a tool has the rows, but not its value. */
-export async function catchUpSequence(database: Database): Promise<void> {
-	const isBehind = sql`${newestPosition} > (select last_value - (not is_called)::int from flotilla_log_positions)`;
-	const found = await singleStatement(database, 'snapshot', (session) =>
-		session.query(sql`select 1 where ${isBehind}`),
-	);
-	if (found.rows.length === 0) return;
-	await database.transaction(async (session) => {
+const isSequenceBehind = sql`${newestPosition} > (select last_value - (not is_called)::int from flotilla_log_positions)`;
+
+/** The statements after which no other transaction appends until this one ends, and the next position follows the newest. */
+export const lockingAtEnd: Readonly<Record<Dialect, readonly Sql[]>> = {
+	sqlite: [],
+	postgres: [
 		// Pending events must not get their positions yet, so this is only the lock of `flotilla_lock_log`.
-		await session.query(
-			sql`select pg_advisory_xact_lock(hashtext('flotilla log'), 'flotilla_log'::regclass::oid::int)`,
-		);
-		await session.query(
-			sql`select setval('flotilla_log_positions', ${newestPosition}) where ${isBehind}`,
-		);
-	}, 'read-committed');
-}
+		sql`select pg_advisory_xact_lock(hashtext('flotilla log'), 'flotilla_log'::regclass::oid::int)`,
+		// A copy by logical replication or by a tool has the rows, but not the value of the sequence.
+		sql`select setval('flotilla_log_positions', ${newestPosition}) where ${isSequenceBehind}`,
+	],
+};

@@ -52,7 +52,7 @@ test('an event that commits between the two phases of another one is not lost', 
 		telemetry,
 		limits: defaultLimits,
 	});
-	const emitter = new Emitter({ contract: Orders, unit, host });
+	const emitter = new Emitter({ contract: Orders, unit, host, telemetry });
 	const seen: string[] = [];
 	const deliver = async ({ orderingKey }: { orderingKey: string }) => void seen.push(orderingKey);
 	const dispatcher = new LogDispatcher({
@@ -62,6 +62,7 @@ test('an event that commits between the two phases of another one is not lost', 
 		telemetry,
 		instance: 'test',
 		hasEvents: true,
+		epochs: emitter.epochs,
 		subscriberOf: (service) => ({ service, deliver }),
 		limits: defaultLimits,
 	});

@@ -3,6 +3,7 @@ import type { Contract } from '../../contract/contract.ts';
 import type { Nesting } from '../../database/savepoints.ts';
 import type { SqlSession } from '../../host/database.ts';
 import type { Host } from '../../host/host.ts';
+import type { Telemetry } from '../../telemetry/telemetry.ts';
 import type { TransactionPart, TransactionRun } from '../../work/transaction-part.ts';
 import type { UnitOfWork } from '../../work/unit-of-work.ts';
 import { AwaitedOutcomes } from './awaited-outcomes.ts';
@@ -10,6 +11,7 @@ import type { Broadcaster } from './broadcaster.ts';
 import { ChangeSignal, commitMessageOf, isCommitMessage, keysOf } from './change-signal.ts';
 import { Emission, type EmissionParts } from './emission.ts';
 import type { LogDispatcher } from './log-dispatcher.ts';
+import { LogEpochs } from './log-epochs.ts';
 import { type LogHandle, LogWriter, logMember } from './log-writer.ts';
 import { Mentions } from './mentions.ts';
 import { readersMessage } from './readers.ts';
@@ -19,6 +21,7 @@ export interface EmitterParts {
 	readonly contract: Contract;
 	readonly unit: UnitOfWork;
 	readonly host: Host;
+	readonly telemetry: Telemetry;
 	/** Only aggregates need the log behind the handle of a snapshot. */
 	readonly hasAggregates?: boolean;
 }
@@ -28,6 +31,7 @@ export class Emitter implements TransactionPart {
 	/** Signals the changed ordering keys to live queries. */
 	readonly changes: ChangeSignal;
 	readonly outcomes: AwaitedOutcomes;
+	readonly epochs: LogEpochs;
 	/** Must be set before the first transaction. */
 	dispatcher: LogDispatcher | undefined;
 	/** Set with `dispatcher` if the contract has events for every instance. */
@@ -41,6 +45,7 @@ export class Emitter implements TransactionPart {
 		this.#types = Object.fromEntries(parts.contract.events);
 		this.changes = new ChangeSignal(parts.host.clock);
 		this.outcomes = new AwaitedOutcomes(this.changes);
+		this.epochs = new LogEpochs({ ...parts, database: parts.unit.database });
 		parts.unit.join(this);
 		parts.unit.database.onNotify((message) => this.#notified(message));
 	}
@@ -98,8 +103,11 @@ export class Emitter implements TransactionPart {
 		const keys = [...new Set(log.events.map(({ orderingKey }) => orderingKey))];
 		this.changes.changed(keys);
 		this.#parts.unit.onAppended();
+		const { stored } = log;
+		const last = stored.at(-1);
+		if (last !== undefined) this.epochs.committed(last);
 		if (wasPrepared) this.dispatcher?.numberSoon();
-		else this.dispatcher?.wake(log.stored, keys);
+		else this.dispatcher?.wake(stored, keys);
 		this.#parts.unit.database.notify(commitMessageOf(keys));
 	}
 

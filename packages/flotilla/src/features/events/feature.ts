@@ -78,7 +78,10 @@ class Messaging implements FeatureInstance {
 			const hasAggregates = aggregates.length > 0;
 			const unit = units.get(contract.name);
 			if (unit !== undefined)
-				this.#emitters.set(contract.name, new Emitter({ contract, unit, host, hasAggregates }));
+				this.#emitters.set(
+					contract.name,
+					new Emitter({ contract, unit, host, telemetry, hasAggregates }),
+				);
 		}
 		this.#announcements = new Announcements({
 			host,
@@ -138,6 +141,12 @@ class Messaging implements FeatureInstance {
 		return new Map(logs);
 	}
 
+	/** The features that start before this one may append events: by a hook of the service, or by a prepared transaction. */
+	async load(): Promise<void> {
+		for (const service of this.#parts.services.filter(hasEvents))
+			await this.#emitters.get(service.contract.name)?.epochs.begin();
+	}
+
 	async start(): Promise<void> {
 		const { services, peers } = this.#parts;
 		for (const { contract } of services) {
@@ -145,7 +154,7 @@ class Messaging implements FeatureInstance {
 			if (emitter === undefined) continue;
 			await this.#checkLog(contract);
 			emitter.dispatcher = this.#dispatcherOf(contract.name);
-			await emitter.dispatcher.prepare();
+
 			emitter.broadcaster = this.#broadcasterOf(contract);
 			await emitter.broadcaster?.readSubscribers();
 			await this.#expectSubscriptions(contract);
@@ -272,24 +281,21 @@ class Messaging implements FeatureInstance {
 
 	#dispatcherOf(service: string): LogDispatcher {
 		const { app, services, host, telemetry, peers, limits } = this.#parts;
-		const {
-			contract,
-			aggregates = [],
-			eventRetentionMs: own,
-		} = services.find((one) => one.contract.name === service) as Service;
+		const emitter = services.find((one) => one.contract.name === service) as Service;
 		const outbound = app.services.filter((one) => one.outbound).map((one) => one.contract.name);
 		return new LogDispatcher({
 			attempts: (this.#parts.units.get(service) as UnitOfWork).attempts,
 			database: this.#databaseOf(service),
 			host,
 			telemetry,
-			limits: { ...limits, eventRetentionMs: own ?? limits.eventRetentionMs },
+			limits: { ...limits, eventRetentionMs: emitter.eventRetentionMs ?? limits.eventRetentionMs },
 			subscriberOf: (name) =>
 				outbound.includes(name)
 					? this.#subscriberOf(name)
 					: revealingTo(this.#subscriberOf(name), this.#databaseOf(service), host.crypto),
 			instance: peers.instance,
-			hasEvents: durableEvents(contract).length + aggregates.length > 0,
+			hasEvents: hasEvents(emitter),
+			epochs: (this.#emitters.get(service) as Emitter).epochs,
 		});
 	}
 
@@ -332,6 +338,10 @@ class Messaging implements FeatureInstance {
 		}
 		await subscriber.deliver(event, isFirst);
 	}
+}
+
+function hasEvents({ contract, aggregates = [] }: Service): boolean {
+	return durableEvents(contract).length + aggregates.length > 0;
 }
 
 function durableEvents({ events }: Contract): readonly string[] {

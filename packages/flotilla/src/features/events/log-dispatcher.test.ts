@@ -20,6 +20,7 @@ import { appendEvents, positioned } from './append.ts';
 import { eventLimits } from './limits.ts';
 import type { StoredEvent } from './log.ts';
 import { LogDispatcher } from './log-dispatcher.ts';
+import { LogEpochs } from './log-epochs.ts';
 import { messagingMigrations } from './migrations.ts';
 import { listParked, parkKey } from './parked.ts';
 import { listReaders, renewReader } from './readers.ts';
@@ -352,6 +353,11 @@ class World {
 			subscriberOf: (service) => ({ service, deliver }),
 			instance: 'test',
 			hasEvents: this.hasEvents,
+			epochs: new LogEpochs({
+				database: this.#database,
+				host: { clock, crypto: nodeHost().crypto },
+				telemetry: this.telemetry,
+			}),
 			host: { clock: this.#clock, random, ...(faults && { faults }) },
 			telemetry: this.telemetry,
 			limits: defaultLimits,

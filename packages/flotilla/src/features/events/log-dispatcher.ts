@@ -8,13 +8,14 @@ import type { Host } from '../../host/host.ts';
 import type { Limits } from '../../limits.ts';
 import type { Telemetry } from '../../telemetry/telemetry.ts';
 import type { AttemptLog } from '../../work/attempt-log.ts';
-import { catchUpSequence, hasPending, isLogEmpty, numberPending } from './append.ts';
+import { hasPending, isLogEmpty, numberPending } from './append.ts';
 import { alignCursor, type Backfill } from './backfill.ts';
 import { commitMessageOf } from './change-signal.ts';
 import { Deliverers, type Poll } from './deliverers.ts';
 import type { RetryPolicies } from './event-messages.ts';
 import { eventLimits } from './limits.ts';
 import { LogReads, type StoredEvent } from './log.ts';
+import type { LogEpochs } from './log-epochs.ts';
 import { ReaderQueue, type Subscriber } from './reader-queue.ts';
 import { listReaders } from './readers.ts';
 import { Retention } from './retention.ts';
@@ -30,6 +31,8 @@ export interface LogDispatcherParts {
 	readonly instance: string;
 	/** Whether this version of the service has durable events or aggregates. */
 	readonly hasEvents: boolean;
+	/** Has begun if `hasEvents`. */
+	readonly epochs: LogEpochs;
 	readonly host: Pick<Host, 'clock' | 'random' | 'faults' | 'onState'>;
 	readonly telemetry: Telemetry;
 	readonly limits: Limits;
@@ -108,12 +111,7 @@ export class LogDispatcher {
 			run: () => this.#joinUnlessEmpty(),
 			onError: (error) => this.#log('the log could not be read', { error: String(error) }),
 		});
-	}
-
-	/** Call it before the service emits its first event. */
-	async prepare(): Promise<void> {
-		const { database } = this.#parts;
-		if (database.dialect === 'postgres') await catchUpSequence(database);
+		database.continuity?.onBreak(() => this.#forgetQueues());
 	}
 
 	start(): void {
@@ -169,7 +167,9 @@ export class LogDispatcher {
 
 	async #joinUnlessEmpty(): Promise<void> {
 		const isEmpty = await singleStatement(this.#parts.database, 'snapshot', isLogEmpty);
-		if (isEmpty || !this.#awaitingEvents.isActive) return;
+		if (isEmpty) return;
+		await this.#parts.epochs.begin();
+		if (!this.#awaitingEvents.isActive) return;
 		this.#awaitingEvents.stop();
 		this.#deliverers?.start();
 	}
@@ -199,6 +199,11 @@ export class LogDispatcher {
 
 	get #isDelivering(): boolean {
 		return this.#readers.isActive;
+	}
+
+	/** Their positions may be lost ones, so new queues begin at the stored cursors. */
+	#forgetQueues(): void {
+		for (const [reader, queue] of [...this.#queues]) this.#claimLost(reader, queue);
 	}
 
 	/** Deliveries in flight end by themselves. */

@@ -1,9 +1,11 @@
 // Positions may have gaps, so the oldest position does not show whether events were deleted before it. Two start points
 // record that: `deleted` has the position of the newest deleted event, and `oldest` that of the oldest event at that
 // time; both are 0 for none. Their reader `/log` is not the name of any service, and they keep no events.
+
 import type { Migration } from '../../database/migration.ts';
 import { type Sql, sql } from '../../database/sql.ts';
 import type { SqlSession } from '../../host/database.ts';
+import { deleteEpochsBefore } from './epoch-table.ts';
 
 /** The logs of earlier releases have no gaps. */
 export const logStartMigration: Migration = {
@@ -39,5 +41,6 @@ export async function deleteUntil(session: SqlSession, until: number): Promise<n
 	await session.query(sql`
 		update flotilla_start_points set position = ${oldestPosition}
 		where ${isOldest} and position < ${oldestPosition}`);
+	if (changes > 0) await deleteEpochsBefore(session, deleted);
 	return changes;
 }

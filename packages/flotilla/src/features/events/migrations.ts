@@ -1,4 +1,5 @@
 import type { Migration, PlatformMigration } from '../../database/migration.ts';
+import { epochsMigration } from './epoch-table.ts';
 import { logStartMigration } from './log-start.ts';
 
 // Databases of earlier versions have run these two, so they stay as they were.
@@ -261,4 +262,5 @@ export const messagingMigrations: readonly Migration[] = [
 	logStartMigration,
 	positionsAtCommit,
 	pendingIndex,
+	epochsMigration,
 ];

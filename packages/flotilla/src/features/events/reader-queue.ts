@@ -128,6 +128,8 @@ export class ReaderQueue {
 	readonly events: readonly string[];
 	readonly #parts: ReaderQueueParts;
 	readonly #progress: Progress;
+	/** See `Continuity`. */
+	readonly #breaks: number | undefined;
 	readonly #queues = new InFlight<string, KeyQueue>();
 	/** Queues whose first event can be delivered. */
 	readonly #ready: KeyQueue[] = [];
@@ -178,6 +180,7 @@ export class ReaderQueue {
 		this.#retryingKeys = keys('retrying');
 		this.#failedKeys = keys('failed');
 		this.events = parts.events;
+		this.#breaks = parts.database.continuity?.breaks;
 		this.#progress = new Progress(parts.position);
 		this.#savedPosition = parts.position;
 		this.#saveDueMs = this.#nextSaveMs();
@@ -482,6 +485,7 @@ export class ReaderQueue {
 		const nextAtMs = delayMs === undefined ? neverMs : clock.wallMs() + delayMs;
 		const position = Math.max(queue.waiting[0]?.position ?? queue.overflow[0] ?? 0, queue.next);
 		await database.transaction(async (session) => {
+			this.#checkContinuity();
 			await holdClaim(session, reader, this.claim);
 			if (isDone) await releaseKey(session, { reader, key, events: this.events });
 			else await parkKey(session, reader, { key, position, attempts, nextAtMs, error });
@@ -612,12 +616,18 @@ export class ReaderQueue {
 		if (position === this.#savedPosition || faults?.strikes('point.cursor-unsaved') === true)
 			return;
 		const { claim } = this;
-		await singleStatement(database, 'transaction', (session) =>
-			claim
+		await singleStatement(database, 'transaction', async (session) => {
+			this.#checkContinuity();
+			await (claim
 				? moveShare(session, subscriber.service, claim, position)
-				: moveReader(session, subscriber.service, position, this.events),
-		);
+				: moveReader(session, subscriber.service, position, this.events));
+		});
 		this.#savedPosition = position;
+	}
+
+	/** A claim may outlive the events that were read under it. Call it within each transaction that stores a position. */
+	#checkContinuity(): void {
+		if (this.#parts.database.continuity?.breaks !== this.#breaks) throw new ClaimLost();
 	}
 
 	#log(message: string, fields: Readonly<Record<string, unknown>>): void {

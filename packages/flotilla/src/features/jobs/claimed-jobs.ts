@@ -33,6 +33,8 @@ export class ClaimedJobs {
 	/** The jobs that the database showed as claimed at the last survey, and that this process did not know. */
 	#strays: ReadonlySet<string> = new Set();
 	#checks = 0;
+	/** See `Continuity`. */
+	#breaks = 0;
 	#progressAtMs = -Infinity;
 
 	/** @param onChange Called when there is something to write. */
@@ -107,6 +109,22 @@ export class ClaimedJobs {
 		for (const attempt of this.#running.keys()) attempt.abandon();
 	}
 
+	/**
+	 * Called at a break of the database. A job may be lost, or only the effect of its call, so no outcome is recorded.
+	 * The jobs that are still stored run again under the same idempotency keys.
+	 */
+	forget(): void {
+		this.abandon();
+		this.#breaks++;
+		this.#progressed.clear();
+		for (const { job } of this.#endings.splice(0)) this.#repeat(job);
+	}
+
+	#repeat({ id, operation }: Job): void {
+		this.#lanes.relieve(operation);
+		this.#unstarted.push(id);
+	}
+
 	/** Takes what has to be written. If that fails, `restore` it. */
 	takeWrites(): Writes {
 		for (const { id } of this.#offered.splice(0)) this.#unstarted.push(id);
@@ -129,7 +147,11 @@ export class ClaimedJobs {
 	}
 
 	/** Keeps outcomes however long the database is unavailable: without them, the jobs would run again. */
-	restore({ endings, progress, unstarted }: Writes): void {
+	restore({ endings, progress, unstarted }: Writes, isAfterBreak: boolean): void {
+		if (isAfterBreak) {
+			this.#unstarted.push(...unstarted, ...endings.map(({ job }) => job.id));
+			return;
+		}
 		if (endings.length > 0) this.#parts.host.onState?.('job.outcome-unsaved');
 		this.#endings = [...endings, ...this.#endings];
 		this.#unstarted = [...unstarted, ...this.#unstarted];
@@ -145,13 +167,16 @@ export class ClaimedJobs {
 
 	async #run(attempt: JobAttempt, delayMs: number): Promise<void> {
 		if (delayMs > 0) await sleep(this.#clock, delayMs, undefined);
+		const breaks = this.#breaks;
 		const ending = await attempt.run(() => {
+			if (breaks !== this.#breaks) return;
 			this.#progressed.add(attempt);
 			this.#onChange();
 		});
 		this.#running.delete(attempt);
 		this.#progressed.delete(attempt);
-		this.#endings.push(ending);
+		if (breaks === this.#breaks) this.#endings.push(ending);
+		else this.#repeat(attempt.job);
 		if (attempt.job.sagaSinceMs === undefined) this.#lanes.free(attempt.job);
 		else this.#checks--;
 		if (this.#offered[0] !== undefined && this.#startIfFree(this.#offered[0]))

@@ -63,7 +63,7 @@ export class JobAttempt {
 	/** Aborts the signal of the handler, because other instances may be running the job now. */
 	abandon(): void {
 		this.#parts.host.onState?.('job.abandoned');
-		const message = `The instance of '${this.#parts.sender}' that ran the job ${this.job.id} has lost its lease.`;
+		const message = `The instance of '${this.#parts.sender}' that ran the job ${this.job.id} has lost its lease, or its database server.`;
 		this.#cancellation.cancel(
 			new FlotillaError('FLOTILLA_UNAVAILABLE', message, { effect: 'unknown' }),
 		);

@@ -82,6 +82,10 @@ export class JobDispatcher {
 			},
 		});
 		database.onNotify((message) => this.#notified(message));
+		database.continuity?.onBreak(() => {
+			this.#claimed.forget();
+			this.#wake();
+		});
 	}
 
 	start(): void {
@@ -227,15 +231,17 @@ export class JobDispatcher {
 		const { database, limits, count } = this.#parts;
 		const turn = this.#plan(await this.#mayClaim());
 		if (isEmpty(turn)) return;
+		const breaks = database.continuity?.breaks;
+		const isAfterBreak = (): boolean => database.continuity?.breaks !== breaks;
 		let result: TurnResult;
 		this.#isClaiming = turn.requests.length + turn.checks > 0;
 		try {
-			result = await database.transaction(
-				(session) =>
-					takeTurn(session, turn, { worker: this.#asWorker(), missedRuns: limits.missedRuns }),
-				'read-committed',
-			);
+			result = await database.transaction(async (session) => {
+				if (isAfterBreak()) throw new Error('The database server has restarted or was replaced.');
+				return takeTurn(session, turn, { worker: this.#asWorker(), missedRuns: limits.missedRuns });
+			}, 'read-committed');
 		} catch (error) {
+			this.#claimed.restore(turn, isAfterBreak());
 			this.#restore(turn);
 			throw error;
 		} finally {
@@ -281,7 +287,6 @@ export class JobDispatcher {
 	}
 
 	#restore(turn: Turn): void {
-		this.#claimed.restore(turn);
 		this.#note({ dueMs: turn.dueFromMs ?? Infinity });
 		if (turn.checks > 0) this.#checkMs = 0;
 		for (const request of turn.requests) {

@@ -9,7 +9,7 @@ import type { LockClaim } from '../../host/lock-store.ts';
 import type { TransactionPart, TransactionRun } from '../../work/transaction-part.ts';
 import type { HeldLock } from './lock.ts';
 import { partsOf } from './lock-request.ts';
-import { grantOf, recordOf } from './queue-table.ts';
+import { grantOf, isFirstInQueue, recordOf } from './queue-table.ts';
 import type { ServiceLocks } from './service-locks.ts';
 
 export interface FencesParts {
@@ -69,7 +69,8 @@ export class Fences implements TransactionPart {
 		const { database, isRecorded } = this.#parts;
 		const { name, holder } = isRecorded ? recordOf(claim) : grantOf(claim);
 		const select = sql`select name from flotilla_leases where name = ${name} and holder = ${holder}`;
-		if (database.dialect === 'sqlite') return select;
-		return isRecorded ? sql`${select} for share` : sql`${select} for key share`;
+		const holding = database.continuity?.breaks ? sql`${select} and ${isFirstInQueue}` : select;
+		if (database.dialect === 'sqlite') return holding;
+		return isRecorded ? sql`${holding} for share` : sql`${holding} for key share`;
 	}
 }

@@ -70,6 +70,11 @@ export async function remove(
 	return (await commit(database, statements))[0];
 }
 
+/** A condition on the row of a claim. A holder fails it if the database has lost the end of an earlier claim. */
+export const isFirstInQueue: Sql = sql`not exists (
+	select 1 from flotilla_leases as earlier
+	where earlier.lock_name = flotilla_leases.lock_name and earlier.token < flotilla_leases.token)`;
+
 /** Reads the queue of a lock, the holder first. */
 export function readQueue(database: Database, lock: string): Promise<readonly SqlRow[]> {
 	return readGrants(database, selectQueue(lock));

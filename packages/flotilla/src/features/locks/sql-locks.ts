@@ -19,7 +19,15 @@ import type {
 } from '../../host/lock-store.ts';
 import { lockLimits } from './limits.ts';
 import { Poller } from './poller.ts';
-import { append, claimOf, grantOf, readClaims, readQueue, remove } from './queue-table.ts';
+import {
+	append,
+	claimOf,
+	grantOf,
+	isFirstInQueue,
+	readClaims,
+	readQueue,
+	remove,
+} from './queue-table.ts';
 
 /** A claim of this process that does not hold its lock yet. */
 interface Waiter {
@@ -51,6 +59,8 @@ export class SqlLocks implements LockQueues {
 		this.#polls = new Poller(clock, hostLimits.lockPollIntervalMs, async () => this.#poll());
 		this.#sweeps = new Poller(clock, lockLimits.sweepIntervalMs, () => this.#sweep());
 		database.onNotify((message) => this.#wake(message));
+		// A counter of renewals may reach the same value again.
+		database.continuity?.onBreak(() => this.#seen.clear());
 	}
 
 	ticket(claim: LockClaim): LockTicket {
@@ -68,7 +78,14 @@ export class SqlLocks implements LockQueues {
 				this.#polls.want();
 				await turn.promise;
 			},
-			renew: () => changeGrant(this.#database, renewalOf(grant)),
+			renew: () => {
+				const mayBeOvertaken = this.#database.continuity?.breaks && !this.#waiters.has(grant.name);
+				const renewal = renewalOf(grant);
+				return changeGrant(
+					this.#database,
+					mayBeOvertaken ? sql`${renewal} and ${isFirstInQueue}` : renewal,
+				);
+			},
 			release: () => {
 				this.#waiters.delete(grant.name);
 				return this.#remove(claim.name, [releaseOf(grant)]);

@@ -4,7 +4,7 @@ import {
 	stillFailed,
 } from '../../admin/failed-work-store.ts';
 import type { FailedWork } from '../../work/failed-work.ts';
-import { failedProjectionId, failureStateOf, type Generation, isRewound } from './generations.ts';
+import { failedProjectionId, failureStateOf, type Generation } from './generations.ts';
 import type { ServiceProjections } from './service-projections.ts';
 
 /** The failed projections for `flotilla work`. @param services By name of the service. */
@@ -28,18 +28,10 @@ export function failedProjections(
 			},
 			payload: async () => undefined,
 			retry: async (ids) => {
-				const reasons: string[] = [];
-				for (const generation of await failed()) {
-					const id = failedProjectionId(generation);
-					if (!ids.includes(id)) continue;
-					if (isRewound(generation)) {
-						reasons.push(
-							`The projection ${id} is ahead of its log, which a retry cannot repair. Run ${rebuild(id)}.`,
-						);
-					} else await store.retry(generation);
-				}
+				for (const generation of await failed())
+					if (ids.includes(failedProjectionId(generation))) await store.retry(generation);
 				projections.reloadEverywhere();
-				return reasons;
+				return [];
 			},
 			discard: async (id) => {
 				throw stillFailed(

@@ -216,30 +216,20 @@ test('a projection keeps its log beyond retention for a rebuild, and unused tabl
 	await left('');
 });
 
-test('a rebuild repairs a projection whose log was restored from an older backup', async () => {
+test('a projection is rebuilt if an earlier release has found it ahead of its log', async () => {
 	await using notes = new TestedNotes();
 	await notes.start({ projections: [lines(1)] });
-	await shown(notes, await notes.write([...'abc']));
+	await shown(notes, await notes.write([...'ab']));
+	const error = 'the log of notes ends before the cursor: rebuild the projection';
 	await notes.call(({ tx }) =>
-		tx(async (t) => void (await t.run`delete from flotilla_log where position > 1`)),
+		tx(async (t) => {
+			await t.run`update flotilla_views set error = ${error}, marks = '{}'`;
+			await t.run`update flotilla_log set data = replace(data, '"b"', '"x"')`;
+		}),
 	);
 	await notes.start({ projections: [lines(1)] });
-	assert.match(String((await progress(notes)).error), /ends before the cursor/);
-	const recorded = sql`select error as line from flotilla_views where error is not null`;
-	await notes.until(0, async () => (await select(notes, recorded)) !== '');
-	// The log uses its positions again, and grows beyond the cursor.
-	assert.equal(await shown(notes, await notes.write([...'xyz'])), 'a1 b1 c1 z1');
-	await notes.start({ projections: [lines(1)] });
-	await shown(notes, await notes.write(['!']));
-	assert.match(String((await progress(notes)).error), /ends before the cursor/);
-	await assert.rejects(notes.operate('work/retry', { kind: 'projection', id: 'lines/1' }), {
-		code: 'FLOTILLA_WORK_STILL_FAILED',
-		message: /flotilla events rebuild \w+\/lines/,
-	});
-	await notes.operate('projections/rebuild', { projection: 'lines' });
-	await built(notes);
-	assert.equal(await shown(notes), 'a1 x1 y1 z1 !1');
-	assert.equal((await progress(notes)).error, undefined);
+	await notes.until(100, async () => (await shown(notes)) === 'a1 x1');
+	assert.partialDeepStrictEqual(await progress(notes), { generation: 2, state: 'live' });
 });
 
 test('a start rejects a projection that is invalid, or has changed within its version', async () => {

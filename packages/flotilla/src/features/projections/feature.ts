@@ -1,6 +1,6 @@
 import { type FeatureInstance, type FeatureParts, feature } from '../../service/feature.ts';
 import type { Feature } from '../../service/uses.ts';
-import { projectionsMigration } from './migration.ts';
+import { marksMigration, projectionsMigration } from './migration.ts';
 import { ServiceProjections } from './service-projections.ts';
 
 /**
@@ -9,7 +9,7 @@ import { ServiceProjections } from './service-projections.ts';
  */
 export const projections: Feature = feature({
 	name: 'projections',
-	migrations: [projectionsMigration],
+	migrations: [projectionsMigration, marksMigration],
 	create,
 });
 

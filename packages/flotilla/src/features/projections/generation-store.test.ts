@@ -8,7 +8,7 @@ import { nodeHost } from '../../node/node-host.ts';
 import { Notes } from '../event-streaming/testing-notes.ts';
 import { GenerationStore } from './generation-store.ts';
 import type { Generation } from './generations.ts';
-import { projectionsMigration } from './migration.ts';
+import { marksMigration, projectionsMigration } from './migration.ts';
 import { projection } from './projection.ts';
 
 const lines = projection('lines', {
@@ -24,21 +24,29 @@ test('a writer that knows an old state neither moves a generation nor makes the 
 	const { databases, clock } = nodeHost();
 	const database = await databases.open('notes', { directory });
 	opened.defer(() => database.close());
-	await migrate(database, { platform: [projectionsMigration], service: [] }, nodeHost());
+	await migrate(
+		database,
+		{ platform: [projectionsMigration, marksMigration], service: [] },
+		nodeHost(),
+	);
 	const store = new GenerationStore(database, clock);
 	const newest = async () => (await store.list()).at(-1) ?? assert.fail();
 	const advance = (generation: Generation, notes: number) =>
-		store.advance(generation, { cursors: { notes }, positionsRead: notes }, async () => {});
+		store.advance(
+			generation,
+			{ cursors: { notes }, marks: {}, positionsRead: notes },
+			async () => {},
+		);
 	await store.open([lines]);
 	const first = await newest();
-	assert.ok((await advance(first, 2)) && (await store.switchTo(first, [])));
+	assert.ok((await advance(first, 2)) && (await store.switchTo(first)));
 	assert.ok(!(await advance(first, 1)), 'its cursor has moved');
 	const live = await newest();
 
 	const next = await store.rebuild(lines);
 	await advance(await newest(), 1);
-	assert.ok(!(await store.switchTo(next, [])), 'the live generation is ahead');
+	assert.ok(!(await store.switchTo(next)), 'the live generation is ahead');
 	await advance(await newest(), 2);
-	assert.ok(await store.switchTo(next, []));
-	assert.ok(!(await advance(live, 3)) && !(await store.switchTo(live, [])), 'it is retired');
+	assert.ok(await store.switchTo(next));
+	assert.ok(!(await advance(live, 3)) && !(await store.switchTo(live)), 'it is retired');
 });

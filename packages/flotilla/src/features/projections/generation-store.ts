@@ -9,8 +9,8 @@ import {
 	type Cursors,
 	type Failure,
 	type Generation,
-	hasReached,
 	maintained,
+	mayReplace,
 	unneeded,
 } from './generations.ts';
 import { throwInvalidProjection } from './invalid-projection.ts';
@@ -57,13 +57,32 @@ export class GenerationStore {
 		});
 	}
 
+	/**
+	 * Replaces a generation that has applied events which a log has lost. A live one serves queries until the next is built.
+	 *
+	 * @returns Whether it was stored as given. Otherwise only the memory of this process was ahead of the log.
+	 */
+	replaceLost(projection: Projection, generation: Generation, source: string): Promise<boolean> {
+		const marks = JSON.stringify({ ...generation.marks, [source]: 'lost' });
+		return this.database.exclusive(async (session) => {
+			const { changes } = await session.query(sql`
+				update flotilla_views set marks = ${marks}, error = null, attempts = 0, has_failed = 0
+				where ${isUnmoved(generation)}`);
+			if (changes === 0) return false;
+			await this.#retire(session, sql`${rowOf(generation)} and state = 'building'`);
+			const own = maintained(await this.list(session), projection);
+			if (own.every(({ state }) => state === 'live')) await this.#create(session, projection);
+			return true;
+		});
+	}
+
 	/** Lists all generations, the oldest of each projection first. */
 	async list(session?: SqlSession): Promise<readonly Generation[]> {
 		if (session === undefined) {
 			return singleStatement(this.database, 'snapshot', (own) => this.list(own));
 		}
 		const { rows } = await session.query(sql`
-			select name, version, number, state, definition, cursors, positions_read, error, attempts, has_failed,
+			select name, version, number, state, definition, cursors, marks, positions_read, error, attempts, has_failed,
 				created_at_ms
 			from flotilla_views order by name, number`);
 		return rows.map(toGeneration);
@@ -77,12 +96,13 @@ export class GenerationStore {
 	 */
 	advance(
 		generation: Generation,
-		{ cursors, positionsRead }: Pick<Generation, 'cursors' | 'positionsRead'>,
+		{ cursors, marks, positionsRead }: Pick<Generation, 'cursors' | 'marks' | 'positionsRead'>,
 		apply: (session: SqlSession) => Promise<void>,
 	): Promise<boolean> {
 		const move = sql`
-			update flotilla_views set cursors = ${JSON.stringify(cursors)}, positions_read = ${positionsRead}
-			where ${rowOf(generation)} and state <> 'retired' and cursors = ${JSON.stringify(generation.cursors)}`;
+			update flotilla_views
+			set cursors = ${JSON.stringify(cursors)}, marks = ${JSON.stringify(marks)}, positions_read = ${positionsRead}
+			where ${isUnmoved(generation)}`;
 		// The lock on this row puts all writers of the tables in one order.
 		return this.database.transaction(async (session) => {
 			const { changes } = await session.query(move);
@@ -94,17 +114,15 @@ export class GenerationStore {
 	/**
 	 * Makes queries read a generation, unless the one that it replaces is ahead: a projection never goes back.
 	 *
-	 * @param rewound The logs that have gone back themselves.
 	 * @returns Whether it has switched.
 	 */
-	switchTo(next: GenerationId, rewound: readonly string[]): Promise<boolean> {
+	switchTo(next: GenerationId): Promise<boolean> {
 		const { projection: name, version, number } = next;
 		return this.database.transaction(async (session) => {
 			await this.#claim(session, { name, version });
 			const own = maintained(await this.list(session), { name, version });
 			const built = own.find((one) => one.number === number && one.state === 'building');
-			if (!built || !own.every(({ cursors }) => hasReached(built.cursors, cursors, rewound)))
-				return false;
+			if (!built || !own.every((one) => mayReplace(built, one))) return false;
 			// Other versions keep their tables while their processes run.
 			await this.#retire(session, sql`name = ${name} and version = ${version} and state = 'live'`);
 			await session.query(sql`update flotilla_views set state = 'live' where ${rowOf(next)}`);
@@ -222,6 +240,12 @@ function withoutTables(
 	});
 }
 
+function isUnmoved(generation: Generation): Sql {
+	const { cursors, marks } = generation;
+	return sql`${rowOf(generation)} and state <> 'retired'
+		and cursors = ${JSON.stringify(cursors)} and marks = ${JSON.stringify(marks)}`;
+}
+
 function rowOf({ projection, version, number }: GenerationId): Sql {
 	return sql`name = ${projection} and version = ${version} and number = ${number}`;
 }
@@ -260,6 +284,7 @@ function toGeneration(row: SqlRow): Generation {
 		state: row.state as Generation['state'],
 		definition: String(row.definition),
 		cursors: JSON.parse(String(row.cursors)) as Cursors,
+		marks: JSON.parse(String(row.marks)) as Generation['marks'],
 		positionsRead: Number(row.positions_read),
 		error: row.error === null ? undefined : String(row.error),
 		attempts: Number(row.attempts),

@@ -6,19 +6,21 @@ import type { SqlSession } from '../../host/database.ts';
 import { reportFailure } from '../../work/failed-work.ts';
 import { withDefaults } from '../../work/retry-policy.ts';
 import type { Page, PageEvent } from '../event-streaming/log-pages.ts';
+import { isSameMark, type Mark, markAt } from '../events/epochs.ts';
 import { redacted } from '../events/erasing-subscriber.ts';
 import { splitPersonal } from '../events/personal-fields.ts';
 import { readData, upcastEvent } from '../events/stored-data.ts';
-import { latest } from '../events/token.ts';
+
 import type { Projecting, ProjectionHandler } from './definition.ts';
 import { sessionsOf } from './generation-session.ts';
 import {
+	awaitsRebuild,
+	cursorIn,
 	type Failure,
 	failedProjectionId,
 	failureStateOf,
 	type Generation,
-	isRewound,
-	rewoundError,
+	isLost,
 } from './generations.ts';
 import { LogPace } from './log-pace.ts';
 import { pipelined } from './pipelined.ts';
@@ -68,7 +70,8 @@ export class GenerationWriter {
 	/** The time until the next batch of a log is due; `Infinity` when there is none. */
 	dueInMs(source: Source): number {
 		const { dueMs } = this.#paceOf(source);
-		if (this.generation.hasFailed || this.lag(source).positions === 0)
+		const { hasFailed, marks } = this.generation;
+		if (hasFailed || marks[source.name] === 'lost' || this.lag(source).positions === 0)
 			return Number.POSITIVE_INFINITY;
 		return dueMs - this.#runtime.host.clock.monotonicMs();
 	}
@@ -81,6 +84,11 @@ export class GenerationWriter {
 		try {
 			const after = this.#cursorOf(source);
 			page = await source.paced.page({ after, events: source.events, count: pace.count });
+			const cursor = cursorIn(this.generation, source.name);
+			if (cursor !== 'lost' && isLost(cursor, page)) {
+				await this.#replaceLost(source, cursor);
+				return false;
+			}
 			this.#cursorTimes.set(source, page.events[0]?.emittedAtMs);
 			isApplied = await this.#attempt(source, page);
 			const last = page.until === page.head ? undefined : page.events.at(-1);
@@ -96,16 +104,30 @@ export class GenerationWriter {
 	}
 
 	/**
-	 * Whether a log ends before the cursor, as after a restore from a backup. Records that, because the log uses its
-	 * positions again: the generation misses those events, and soon nothing shows it.
+	 * Replaces the generation if a log has gone back to before its cursor, and has no batch that would show it.
+	 *
+	 * @returns Whether `generation` is out of date.
 	 */
-	async isAheadOf(source: Source): Promise<boolean> {
-		const { name, log, paced } = source;
-		const cursor = this.#cursorOf(source);
-		if ((paced.head ?? cursor) >= cursor || (await log.position({ place: latest })) >= cursor)
-			return false;
-		await this.#report({ ...noFailure, error: `the log of ${name} ${rewoundError}` });
+	async checkCursor(source: Source): Promise<boolean> {
+		const cursor = cursorIn(this.generation, source.name);
+		const head = source.paced.headMark;
+		if (cursor === 'lost' || head === undefined) return false;
+		if (!awaitsRebuild(this.generation, source.name)) {
+			if (head.position > cursor.position || isSameMark(head, cursor)) return false;
+			const page = await source.log
+				.page({ after: cursor.position, events: [], count: 1 })
+				.catch(() => undefined);
+			if (page === undefined || !isLost(cursor, page)) return false;
+		}
+		await this.#replaceLost(source, cursor);
 		return true;
+	}
+
+	async #replaceLost({ name }: Source, { position }: Mark): Promise<void> {
+		const { store, projection, logger } = this.#runtime;
+		if (!(await store.replaceLost(projection, this.generation, name))) return;
+		const fields = { projection: projection.name, emitter: name, position };
+		logger.error('a log went back in time, so a projection is rebuilt', fields);
 	}
 
 	#attempt(source: Source, page: Page): Promise<boolean> {
@@ -122,7 +144,8 @@ export class GenerationWriter {
 		const { generation } = this;
 		const read = page.until - Math.max(this.#cursorOf(source), page.first - 1);
 		const cursors = { ...generation.cursors, [source.name]: page.until };
-		const next = { ...generation, cursors, positionsRead: generation.positionsRead + read };
+		const marks = { ...generation.marks, [source.name]: markAt(page, page.until) };
+		const next = { ...generation, cursors, marks, positionsRead: generation.positionsRead + read };
 		const isApplied = await store.advance(generation, next, await this.#batchOf(page.events));
 		host.onState?.(isApplied ? 'projection.advanced' : 'projection.overtaken');
 		if (!isApplied) return false;
@@ -207,11 +230,9 @@ export class GenerationWriter {
 		const { store, telemetry } = this.#runtime;
 		const { generation } = this;
 		const { error, attempts, hasFailed } = failure;
-		// That error stays until a rebuild.
-		const stored = isRewound(generation) ? { ...failure, error: generation.error } : failure;
-		if (stored.error === generation.error && attempts === generation.attempts) return;
-		await store.report(generation, stored);
-		this.generation = { ...generation, ...stored };
+		if (error === generation.error && attempts === generation.attempts) return;
+		await store.report(generation, failure);
+		this.generation = { ...generation, ...failure };
 		if (error === undefined || (error === generation.error && !hasFailed)) return;
 		reportFailure(telemetry, store.database.name, {
 			kind: 'projection',

@@ -1,3 +1,4 @@
+import { includes, type LogExtent, type Mark, standingOf } from '../events/epochs.ts';
 import type { Projection } from './definition.ts';
 import type { GenerationId } from './table-names.ts';
 
@@ -12,6 +13,8 @@ export interface Generation extends GenerationId, Failure {
 	readonly state: 'building' | 'live' | 'retired';
 	/** The tables have exactly the events up to these positions. */
 	readonly cursors: Cursors;
+	/** The cursors with their epochs. Read them with `cursorIn`. */
+	readonly marks: Readonly<Record<string, Mark | 'lost'>>;
 	/** Its tables and events, as JSON. */
 	readonly definition: string;
 	/** How many positions it has read. */
@@ -29,16 +32,39 @@ export interface Failure {
 	readonly hasFailed: boolean;
 }
 
-/** Ends the error of a generation whose log has gone back. Only a rebuild removes that error. */
-export const rewoundError = 'ends before the cursor: rebuild the projection';
+/** Where a generation is in a log; `lost` if that log went back to before it. */
+export function cursorIn({ cursors, marks }: Generation, source: string): Mark | 'lost' {
+	const [position = 0, mark] = [cursors[source], marks[source]];
+	if (mark === 'lost' || mark?.position === position) return mark;
+	return { position, epoch: undefined };
+}
 
-export function isRewound({ error }: Failure): boolean {
-	return error?.endsWith(rewoundError) === true;
+/** Whether a log that was read at a cursor shows that it went back to before it. */
+export function isLost(cursor: Mark, extent: LogExtent): boolean {
+	const standing = standingOf(cursor, extent);
+	return standing === 'lost' || standing === 'beyond';
+}
+
+/** Whether an earlier release has seen a log go back, and has left the rebuild to an operator. */
+export function awaitsRebuild({ error }: Failure, source: string): boolean {
+	return error === `the log of ${source} ends before the cursor: rebuild the projection`;
+}
+
+/** Whether the tables of a generation have the event at a mark. */
+export function hasApplied(generation: Generation, source: string, wanted: Mark): boolean {
+	const cursor = cursorIn(generation, source);
+	return cursor !== 'lost' && includes(cursor, wanted);
+}
+
+/** Whether queries can switch from one generation to another without going back, unless a log has done so itself. */
+export function mayReplace(built: Generation, { cursors, marks }: Generation): boolean {
+	const kept = Object.entries(cursors).filter(([source]) => marks[source] !== 'lost');
+	return hasReached(built.cursors, Object.fromEntries(kept));
 }
 
 /** The state of a generation that has an error, as operators see it. */
 export function failureStateOf(failure: Failure): 'retrying' | 'failed' {
-	return failure.hasFailed || isRewound(failure) ? 'failed' : 'retrying';
+	return failure.hasFailed ? 'failed' : 'retrying';
 }
 
 /** Identifies a generation for operators. */
@@ -64,14 +90,8 @@ export function readable(
 	return live.find((one) => one.version === version) ?? live.at(-1);
 }
 
-export function hasReached(
-	cursors: Cursors,
-	wanted: Cursors,
-	except: readonly string[] = [],
-): boolean {
-	return Object.entries(wanted).every(
-		([source, position]) => except.includes(source) || (cursors[source] ?? 0) >= position,
-	);
+export function hasReached(cursors: Cursors, wanted: Cursors): boolean {
+	return Object.entries(wanted).every(([source, position]) => (cursors[source] ?? 0) >= position);
 }
 
 /** The generations that the projections of this process neither read nor write. */

@@ -21,3 +21,9 @@ alter table flotilla_views add column attempts bigint not null default 0;
 alter table flotilla_views add column has_failed bigint not null default 0;
 `,
 };
+
+/** See `Generation.marks`. Earlier releases move `cursors` without it. */
+export const marksMigration: Migration = {
+	name: 'flotilla-0051-projection-marks',
+	sql: `alter table flotilla_views add column marks text not null default '{}';`,
+};

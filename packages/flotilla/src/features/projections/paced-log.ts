@@ -2,6 +2,7 @@ import type { Clock } from '../../host/clock.ts';
 import type { FollowedLog } from '../event-streaming/followed-log.ts';
 import type { Page, PageRequest } from '../event-streaming/log-pages.ts';
 import { Watcher } from '../events/change-signal.ts';
+import type { Mark } from '../events/epochs.ts';
 import { eventLimits } from '../events/limits.ts';
 
 export interface PacedLogParts {
@@ -21,7 +22,7 @@ export interface PacedLogParts {
 export class PacedLog {
 	readonly #parts: PacedLogParts;
 	readonly #rest: Watcher;
-	#head: number | undefined;
+	#head: Mark | undefined;
 	/** The earliest time of the next poll, on the monotonic clock. */
 	#dueMs = 0;
 	#poll: Promise<void> | undefined;
@@ -34,6 +35,11 @@ export class PacedLog {
 
 	/** The newest position at the last poll; `undefined` while the log is unavailable. */
 	get head(): number | undefined {
+		return this.#head?.position;
+	}
+
+	/** The same with its epoch. */
+	get headMark(): Mark | undefined {
 		return this.#head;
 	}
 
@@ -56,7 +62,7 @@ export class PacedLog {
 	/** Reads the next events up to `head`. */
 	async page({ after, events, count }: Omit<PageRequest, 'key'>): Promise<Page> {
 		const { log, events: all } = this.#parts;
-		const head = this.#head ?? Number.POSITIVE_INFINITY;
+		const head = this.head ?? Number.POSITIVE_INFINITY;
 		// A smaller page searches for a poison event, so it must count only the events of its projection.
 		const isShared = count === eventLimits.readBatchSize;
 		const page = await log.page({ after, events: isShared ? all : events, count });
@@ -64,11 +70,12 @@ export class PacedLog {
 		if (page.head < head) this.hurry();
 		const end = Math.max(head, after, page.first - 1);
 		return {
+			...page,
 			events: page.events.filter(
 				({ event, position }) => position <= end && events.includes(event),
 			),
 			until: Math.min(page.until, end),
-			first: page.first,
+
 			head: Math.min(page.head, end),
 		};
 	}
@@ -86,7 +93,7 @@ export class PacedLog {
 		const known = this.#head;
 		await log.changed(known);
 		this.#head = log.head;
-		const grown = known === undefined ? 0 : (this.#head ?? 0) - known;
+		const grown = known === undefined ? 0 : (this.head ?? 0) - known.position;
 		// A rest would not make full batches any larger.
 		const shouldRest = grown > 0 && grown < eventLimits.readBatchSize;
 		this.#dueMs = shouldRest ? clock.monotonicMs() + intervalMs : 0;

@@ -1,5 +1,5 @@
 import type { ProjectionProgress } from './admin-contract.ts';
-import { type Generation, rewoundError } from './generations.ts';
+import { cursorIn, type Generation, isLost } from './generations.ts';
 import type { ProjectionRuntime } from './runtime.ts';
 
 /** Compares a generation with its logs. Any instance can do that, not only the one that writes it. */
@@ -22,7 +22,9 @@ export async function progressOf(
 		const after = cursors[name] ?? 0;
 		const page = await log.page({ after, events, count: 1 }).catch(() => undefined);
 		if (page === undefined) return { ...known, error: error ?? `${name} does not respond` };
-		if (page.head < after) return { ...known, error: `the log of ${name} ${rewoundError}` };
+		const cursor = cursorIn(generation, name);
+		if (cursor === 'lost' || isLost(cursor, page))
+			return { ...known, error: `the log of ${name} went back in time, so it is rebuilt` };
 		lag.lagPositions += page.head - Math.max(after, page.first - 1);
 		lag.lagSeconds = Math.max(
 			lag.lagSeconds,

@@ -5,11 +5,13 @@ import type { Clock } from '../../host/clock.ts';
 import type { SqlSession, SqlStatement } from '../../host/database.ts';
 import type { Limits } from '../../limits.ts';
 import type { SnapshotRequest } from '../../work/unit-of-work.ts';
+import type { Page } from '../event-streaming/log-pages.ts';
 import { readHead } from '../event-streaming/log-positions.ts';
 import { retryWhileUnavailable } from '../event-streaming/retry-while-unavailable.ts';
-import { latest, parseToken } from '../events/token.ts';
+import { type Mark, standingOf } from '../events/epochs.ts';
+import { latest, lostMark, parseToken } from '../events/token.ts';
 import type { GenerationStore } from './generation-store.ts';
-import { type Cursors, type Generation, readable } from './generations.ts';
+import { type Generation, hasApplied, readable } from './generations.ts';
 import { throwInvalidProjection } from './invalid-projection.ts';
 import { projectionLimits } from './limits.ts';
 import type { ProjectionMoves } from './projection-moves.ts';
@@ -26,9 +28,12 @@ export interface ProjectionReadsParts {
 	readonly limits: Limits;
 }
 
+/** The places of the tokens of a read, by name of the emitting service. */
+type Wanted = Readonly<Record<string, readonly Mark[]>>;
+
 /** One run of the function of a `read`. */
 interface Attempt {
-	readonly wanted: Cursors;
+	readonly wanted: Wanted;
 	/** Why it must wait, and run again. */
 	obstacle?: string;
 	/** The projection that lacks events, if that is the obstacle. */
@@ -56,7 +61,7 @@ export class ProjectionReads {
 		this.#parts = parts;
 	}
 
-	/** @throws {FlotillaError} `FLOTILLA_PROJECTION_BEHIND`, `FLOTILLA_POSITION_INVALID` */
+	/** @throws {FlotillaError} `FLOTILLA_PROJECTION_BEHIND`, `FLOTILLA_POSITION_INVALID`, `FLOTILLA_POSITION_EXPIRED` */
 	async snapshot<T>(
 		work: (session: SqlSession) => Promise<T>,
 		request: SnapshotRequest,
@@ -104,18 +109,23 @@ export class ProjectionReads {
 	}
 
 	/**
-	 * Rejects tokens beyond the end of their logs: a made-up one would hold its call for seconds, and then count as a
+	 * Rejects tokens that their logs do not have: such a one would hold its call for seconds, and then count as a
 	 * failure of this service. The read does not wait for this check, because the emitter may be unavailable.
 	 */
 	#checkTokens({ after = [] }: SnapshotRequest, reject: (error: FlotillaError) => void): void {
 		for (const { service, place } of [after].flat().map(parseToken)) {
 			const log = this.#logOf(service);
-			if (log === undefined || typeof place !== 'number' || place <= (log.head ?? 0)) continue;
-			const compare = (head: number): void => {
-				const message = `A token names position ${place}, but the log of ${service} ends before it.`;
-				if (head < place) reject(new FlotillaError('FLOTILLA_POSITION_INVALID', message));
+			if (log === undefined || typeof place === 'string') continue;
+			const { position, epoch } = place;
+			if (position <= (log.head?.position ?? 0) && epoch === log.head?.epoch) continue;
+			const compare = (page: Page): void => {
+				// An instance of an earlier release names no epoch, and waiting for its position does no harm.
+				const standing = standingOf({ position, epoch: epoch || undefined }, page);
+				const message = `A token names position ${position}, but the log of ${service} ends before it.`;
+				if (standing === 'lost') reject(lostMark(service, place));
+				if (standing === 'beyond') reject(new FlotillaError('FLOTILLA_POSITION_INVALID', message));
 			};
-			log.position({ place: latest }).then(compare, () => {});
+			log.page({ after: position, events: [], count: 1 }).then(compare, () => {});
 		}
 	}
 
@@ -126,7 +136,7 @@ export class ProjectionReads {
 	}
 
 	/** Turns tokens into positions. Leaves out those of logs from which no projection is derived. */
-	async #positionsOf(request: SnapshotRequest): Promise<Cursors> {
+	async #positionsOf(request: SnapshotRequest): Promise<Wanted> {
 		const { after = [], cancellation: call } = request;
 		const { clock } = this.#parts;
 		const tokens = [after].flat();
@@ -140,18 +150,18 @@ export class ProjectionReads {
 			cancellation.cancel(this.#behind('the service of its token does not respond')),
 		);
 		try {
-			const wanted: Record<string, number> = {};
+			const wanted: Record<string, readonly Mark[]> = {};
 			for (const { service, place } of tokens.map(parseToken)) {
 				const log = this.#logOf(service);
 				if (log === undefined) continue;
-				const position =
-					typeof place === 'number'
+				const mark =
+					typeof place !== 'string'
 						? place
 						: ((await this.#latestOfReplica(service, place, request)) ??
 							(await retryWhileUnavailable({ clock, cancellation }, () =>
 								log.position({ place }),
 							)));
-				wanted[service] = Math.max(position, wanted[service] ?? 0);
+				wanted[service] = [...(wanted[service] ?? []), mark];
 			}
 			return wanted;
 		} finally {
@@ -164,10 +174,10 @@ export class ProjectionReads {
 		service: string,
 		place: string,
 		{ mayLag, take }: SnapshotRequest,
-	): Promise<number | undefined> {
+	): Promise<Mark | undefined> {
 		if (!mayLag || place !== latest || service !== this.#parts.store.database.name)
 			return undefined;
-		const { head, unnumbered } = await take(readHead);
+		const { unnumbered, ...head } = await take(readHead);
 		return unnumbered === undefined ? head : undefined;
 	}
 
@@ -194,10 +204,12 @@ export class ProjectionReads {
 		};
 		const generation = readable(all, projection) ?? reject('is still being built');
 		for (const { name } of sources) {
-			const [has = 0, needs = 0] = [generation.cursors[name], attempt.wanted[name]];
-			if (has >= needs) continue;
+			const needs = attempt.wanted[name]?.find((mark) => !hasApplied(generation, name, mark));
+			if (needs === undefined) continue;
 			attempt.behind = runtime;
-			reject(`has read ${name} up to position ${has}, not ${needs}`);
+			const has = generation.cursors[name] ?? 0;
+			if (has >= needs.position) reject(`has events that ${name} has lost, and is being rebuilt`);
+			reject(`has read ${name} up to position ${has}, not ${needs.position}`);
 		}
 		if (generation.version !== projection.version) attempt.borrowed = projection.name;
 		return generation;

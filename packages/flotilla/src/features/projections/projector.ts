@@ -2,6 +2,7 @@ import { type Lease, onDemandLease } from '../../database/lease.ts';
 import { databaseLimits } from '../../database/limits.ts';
 import { BackgroundTask } from '../../host/background-task.ts';
 import type { Gauge } from '../../telemetry/series.ts';
+import { isSameMark, type Mark } from '../events/epochs.ts';
 import { eventLimits } from '../events/limits.ts';
 import { GenerationWriter } from './generation-writer.ts';
 import { hasReached, maintained } from './generations.ts';
@@ -120,18 +121,18 @@ export class Projector {
 		const heads = Object.fromEntries(
 			sources.map(({ name, paced }) => [name, paced.head ?? Number.POSITIVE_INFINITY]),
 		);
-		const rewound: string[] = [];
+
 		const ordered = host.faults?.reversesLogs?.() ? sources.toReversed() : sources;
 		for (const writer of this.#writers) {
 			for (const source of ordered) {
+				if (await writer.checkCursor(source)) return this.reload();
 				if (writer.dueInMs(source) <= 0) {
 					if (!(await this.#claim())) return;
 					if (!(await writer.step(source))) this.reload();
 				}
-				if (await writer.isAheadOf(source).catch(() => false)) rewound.push(source.name);
 			}
 			const { state, cursors } = writer.generation;
-			if (state === 'building' && hasReached(cursors, heads)) await this.#switchTo(writer, rewound);
+			if (state === 'building' && hasReached(cursors, heads)) await this.#switchTo(writer);
 		}
 	}
 
@@ -164,10 +165,10 @@ export class Projector {
 		this.reload();
 	}
 
-	async #switchTo({ generation }: GenerationWriter, rewound: readonly string[]): Promise<void> {
+	async #switchTo({ generation }: GenerationWriter): Promise<void> {
 		const { store, logger, moves, host } = this.#runtime;
 		this.#loadedAtMs = Number.NEGATIVE_INFINITY;
-		if (!(await store.switchTo(generation, rewound))) return;
+		if (!(await store.switchTo(generation))) return;
 		const { projection, version, positionsRead: positions } = generation;
 		logger.info('a projection was built', { projection, version, positions });
 		if (this.#writers.length > 1) host.onState?.('projection.rebuilt');
@@ -180,10 +181,10 @@ export class Projector {
 		if (this.#watched.has(source)) return;
 		this.#watched.add(source);
 		const { paced } = source;
-		const { head } = paced;
+		const head = paced.headMark;
 		// Projections share a log, so another one may hear of a new head in the meantime.
 		void this.#hold(source)
-			.then(() => (paced.head === head ? paced.changed() : undefined))
+			.then(() => (isUnchanged(paced.headMark, head) ? paced.changed() : undefined))
 			.then(() => {
 				this.#watched.delete(source);
 				this.#task.wake();
@@ -209,6 +210,10 @@ export class Projector {
 			gauges.seconds.value = seconds;
 		}
 	}
+}
+
+function isUnchanged(head: Mark | undefined, known: Mark | undefined): boolean {
+	return head === undefined || known === undefined ? head === known : isSameMark(head, known);
 }
 
 /** How far a projection is behind one log. */

@@ -79,6 +79,7 @@ export class ServiceProjections {
 		unit.database.onNotify((message) => {
 			if (message === reloadMessage) this.#reload();
 		});
+		unit.database.continuity?.onBreak(() => this.#reload());
 		this.#parts = parts;
 		this.#projections = projections;
 		this.store = store;

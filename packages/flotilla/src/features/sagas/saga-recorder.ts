@@ -18,7 +18,7 @@ import { outageOf } from './outage.ts';
 import type { Decision } from './saga.ts';
 import type { SagaCalls } from './saga-calls.ts';
 import { type CallerRecord, inputDigestOf, type ResponseParts, respond } from './saga-response.ts';
-import { type NextState, type OwnedSaga, renewSaga, writeSaga } from './saga-store.ts';
+import { lostSaga, type NextState, type OwnedSaga, renewSaga, writeSaga } from './saga-store.ts';
 import { readOutside } from './signals.ts';
 import { completedOutcome } from './stored-names.ts';
 import type { Suspension, WaitInputs } from './waits.ts';
@@ -69,9 +69,18 @@ export class SagaRecorder {
 		return this.#transact((session) => this.#write(session, saga, changes));
 	}
 
+	/** The stored claim may outlive steps of its journal. Call it within each transaction that writes for a running saga. */
+	checkContinuity({ id, breaks }: OwnedSaga): void {
+		if (breaks !== undefined && breaks !== this.#parts.database.continuity?.breaks)
+			throw lostSaga(id);
+	}
+
 	/** See `compensateChild`. */
 	compensateChild(parent: OwnedSaga, id: string): Promise<Suspension | undefined> {
-		return this.#transact((session) => compensateChild(session, id, parent));
+		return this.#transact((session) => {
+			this.checkContinuity(parent);
+			return compensateChild(session, id, parent);
+		});
 	}
 
 	/** Records how a saga continues, together with the changes of its journal. */
@@ -188,6 +197,7 @@ export class SagaRecorder {
 	}
 
 	#write(session: SqlSession, saga: OwnedSaga, changes: Changes, next?: NextState): Promise<void> {
+		this.checkContinuity(saga);
 		return writeSaga({ run: runTag(session) }, saga, {
 			...changes,
 			next,

@@ -61,6 +61,10 @@ export class SagaRunner {
 	constructor(parts: SagaRunnerParts) {
 		this.#parts = parts;
 		this.places = new Places(parts.limits.sagaConcurrency);
+		// The keeper resumes them from their stored journals.
+		parts.unit.database.continuity?.onBreak(() => {
+			for (const { saga } of this.#running.values()) this.abort(saga.id);
+		});
 	}
 
 	/** The number of sagas that run here now. */
@@ -118,6 +122,7 @@ export class SagaRunner {
 			released();
 			return;
 		}
+		saga.breaks = this.#parts.unit.database.continuity?.breaks;
 		const calls = new SagaCalls(saga, command, this.#parts);
 		const running = { saga, journal: new Journal(entries, limits), command, calls };
 		this.places.take(saga, nowMs);
@@ -236,6 +241,7 @@ export class SagaRunner {
 				const outcome = await calls.inPart(part, (call) =>
 					unit
 						.transaction(call, undefined, async (t) => {
+							recorder.checkContinuity(saga);
 							const changes = changesOf(await work(t));
 							await writeSaga(t, saga, { ...changes, now: recorder.now });
 							return changes;

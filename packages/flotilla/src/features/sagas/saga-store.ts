@@ -39,6 +39,8 @@ export interface OwnedSaga extends BegunSaga, Progress {
 	readonly epoch: number;
 	/** Whether an earlier attempt failed or never ended. */
 	readonly isRetry: boolean;
+	/** The breaks of the database before it began to run here. See `Continuity`. */
+	breaks?: number | undefined;
 }
 
 /** A saga with its journal. */

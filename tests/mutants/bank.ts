@@ -6,6 +6,7 @@ import { jobBugs } from './job-bugs.ts';
 import { lockBugs } from './lock-bugs.ts';
 import type { Mutant } from './mutant.ts';
 import { replicationBugs } from './replication-bugs.ts';
+import { rewindBugs } from './rewind-bugs.ts';
 import { runtimeBugs } from './runtime-bugs.ts';
 import { sagaBugs } from './saga-bugs.ts';
 import { stallBugs } from './stall-bugs.ts';
@@ -56,6 +57,7 @@ export const bank: readonly Mutant[] = [
 	...consistencyBugs,
 	...blindBugs,
 	...sagaBugs,
+	...rewindBugs,
 	...stallBugs,
 	...tenantBugs,
 	...groupBugs,
@@ -458,8 +460,8 @@ export const bank: readonly Mutant[] = [
 		file: 'packages/flotilla/src/features/event-streaming/event-stream.ts',
 		changes: [
 			[
-				'		isLive = after === page.head;',
-				'const wasLive = isLive; isLive = after === page.head; if (isLive && !wasLive) after = await retryWhileUnavailable(parts, () => log.position({ place: latest }));',
+				'		isLive = cursor.position === page.head;',
+				'const wasLive = isLive; isLive = cursor.position === page.head; if (isLive && !wasLive) cursor = await retryWhileUnavailable(parts, () => log.position({ place: latest }));',
 			],
 		],
 		simulations: [projections],

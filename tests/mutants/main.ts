@@ -43,6 +43,7 @@ const files = [
 	'../simulation/registry.sim.ts',
 	'../simulation/reminders.sim.ts',
 	'../simulation/replicated-list.sim.ts',
+	'../simulation/rewinds.sim.ts',
 	'../simulation/scores.sim.ts',
 	'../simulation/replicated.sim.ts',
 	'../simulation/seats.sim.ts',

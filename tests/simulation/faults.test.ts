@@ -11,6 +11,7 @@ import {
 } from '@flotilla/simulator';
 import { type FaultName, faults } from 'flotilla/engine';
 import { Bank } from './bank/contracts.ts';
+import { atRandom } from './rewinds.sim.ts';
 import { projections } from './scores.sim.ts';
 import { wallets } from './wallets.sim.ts';
 
@@ -137,6 +138,7 @@ const inFleet: Partial<Readonly<Record<FaultName, Check>>> = {
 	'database.serialization-failure': strikes,
 	'database.slow-statement': strikes,
 	'database.crash': ({ record }) => assert.match(record.text, /the database machine \S+ stops/),
+	'database.rewind': ({ record }) => assert.match(record.text, /the standby of \S+ falls behind/),
 	'point.reply-lost': strikes,
 	'point.delivery-repeated': strikes,
 	'point.delivery-late': strikes,
@@ -148,6 +150,7 @@ const inFleet: Partial<Readonly<Record<FaultName, Check>>> = {
 
 /** Simulations with what a fault strikes, where the fleet has none. */
 const special: Readonly<Record<string, Simulation>> = {
+	'database.rewind': atRandom,
 	'point.outcome-unsent': wallets,
 	'point.projection-rebuilt': projections,
 };
@@ -187,6 +190,8 @@ const knownSeeds: Partial<Readonly<Record<string, number>>> = {
 	'database.connection-lost': 4,
 	'database.serialization-failure': 2,
 	'database.crash': 3,
+	'database.rewind': 6,
+	'network.reset': 5,
 	'point.reply-lost': 8,
 	'point.delivery-repeated': 2,
 	'point.delivery-late': 3,

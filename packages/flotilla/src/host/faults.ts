@@ -40,6 +40,8 @@ export const faults = {
 	'database.serialization-failure': 'A database asks for a transaction to run again.',
 	'database.slow-statement': 'A statement takes long.',
 	'database.crash': 'A database machine stops and comes back with what was committed.',
+	'database.rewind':
+		'A database machine goes back to an earlier state, as in a failover to an asynchronous standby. Strikes only when it is asked for by its name.',
 	'point.reply-lost': 'A callee commits, and its connection breaks before the response is sent.',
 	'point.delivery-repeated': 'An event is delivered again although its subscriber has seen it.',
 	'point.delivery-late': 'An event is delivered late, so that events with other keys overtake it.',

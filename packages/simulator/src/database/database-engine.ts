@@ -26,6 +26,8 @@ export interface DatabaseEngine {
 	/** Forgets the open transactions. Committed and prepared ones stay. */
 	crash(): void;
 	restart(): void;
+	/** Copies the committed and the prepared transactions. The result returns to them: call it once, after `crash`. */
+	copy?(): () => void;
 	/** Frees the memory. */
 	close(): void;
 }

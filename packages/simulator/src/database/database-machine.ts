@@ -93,6 +93,7 @@ export class DatabaseMachine {
 	readonly #locked = new Set<() => void>();
 	#process: MachineProcess | undefined;
 	#incarnations = 0;
+	#rewinds = 0;
 	/** The number of statements so far. Faults depend on this number, not on earlier faults. */
 	#statements = 0;
 	#commitsAsked = 0;
@@ -150,6 +151,28 @@ export class DatabaseMachine {
 		if (this.#process !== undefined) return;
 		this.#engine.restart();
 		this.#start();
+	}
+
+	/** See `ServerConnection.serverRun`. A crash loses no commit here, so only a return to a copy changes it. */
+	get serverRun(): string {
+		return String(this.#rewinds);
+	}
+
+	/** Returns a function that replaces the machine by a copy of its present state, once; `undefined` if its engine cannot. */
+	copy(): (() => void) | undefined {
+		let goBack = this.#engine.copy?.();
+		if (goBack === undefined) return undefined;
+		const prepared = [...this.#prepared];
+		return () => {
+			if (goBack === undefined) return;
+			this.crash();
+			goBack();
+			goBack = undefined;
+			this.#prepared.clear();
+			for (const [id, atMs] of prepared) this.#prepared.set(id, atMs);
+			this.#rewinds++;
+			this.restart();
+		};
 	}
 
 	/** Frees the memory. */

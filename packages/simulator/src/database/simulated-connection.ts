@@ -30,6 +30,7 @@ const commitRequest: Request = { type: 'commit' };
 
 /** A connection of a process to a database machine. Replies come in the order of the requests. */
 export class SimulatedConnection implements ServerConnection {
+	serverRun: string | undefined;
 	readonly #database: string;
 	readonly #channel: Channel;
 	readonly #waiting: Waiting[] = [];

@@ -13,12 +13,14 @@ import { type Entry, LoggedConnection, onlyReads } from './logged-connection.ts'
 import { QueryCache } from './query-cache.ts';
 import { replaceImpureFunctions, type Surroundings } from './virtual-functions.ts';
 
+/** A copy of the content. It is a database only where Node cannot serialize one. */
+type Image = Uint8Array | DatabaseSync;
+
 /**
  * The synced state of a disk, and the changes that an operating system would still have to write.
  */
 interface Disk {
-	/** A database only where Node cannot serialize one. */
-	readonly image: Uint8Array | DatabaseSync;
+	readonly image: Image;
 	/** Commits after the state of the image. */
 	readonly commits: (readonly Entry[])[];
 }
@@ -70,6 +72,20 @@ export class SimulatedSqlite {
 		return this.#database.serialize?.();
 	}
 
+	/** Copies the content. Call it outside of a transaction. */
+	image(): Image {
+		return this.serialize() ?? this.#copy();
+	}
+
+	/** Replaces the content by an image, which cannot be used again. Call it without a connection. */
+	returnTo(image: Image): void {
+		this.#database.close();
+		this.#database = image instanceof Uint8Array ? this.#deserialize(image) : image;
+		this.#prepared.clear();
+		this.#results = new QueryCache(this.#database);
+		this.#disk = undefined;
+	}
+
 	/**
 	 * Opens a connection. Ends the previous one as a crash of its process would.
 	 *
@@ -85,7 +101,7 @@ export class SimulatedSqlite {
 			wallMs: () => this.#surroundings.wallMs(),
 			replay: (entries) => this.#replay(this.#database, entries),
 			beforeUnsynced: () => {
-				this.#disk ??= { image: this.serialize() ?? this.#copy(), commits: [] };
+				this.#disk ??= { image: this.image(), commits: [] };
 			},
 			committed: (entries, isSynced) => this.#committed(entries, isSynced),
 		});
@@ -107,13 +123,8 @@ export class SimulatedSqlite {
 		if (this.#disk === undefined) return 0;
 		const { image, commits } = this.#disk;
 		const kept = Math.floor(random.next() * (commits.length + 1));
-		const restored = image instanceof Uint8Array ? this.#deserialize(image) : image;
-		for (const entries of commits.slice(0, kept)) this.#replay(restored, entries);
-		this.#database.close();
-		this.#database = restored;
-		this.#prepared.clear();
-		this.#results = new QueryCache(restored);
-		this.#disk = undefined;
+		this.returnTo(image);
+		for (const entries of commits.slice(0, kept)) this.#replay(this.#database, entries);
 		return commits.length - kept;
 	}
 

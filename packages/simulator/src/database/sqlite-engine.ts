@@ -101,6 +101,17 @@ export class SqliteEngine implements DatabaseEngine {
 		this.#open = this.#connect();
 	}
 
+	copy(): () => void {
+		this.#leave();
+		const [image, prepared] = [this.#sqlite.image(), [...this.#prepared]];
+		return () => {
+			this.#sqlite.returnTo(image);
+			this.#prepared.clear();
+			for (const [id, steps] of prepared) this.#prepared.set(id, steps);
+			this.#commits++;
+		};
+	}
+
 	close(): void {
 		this.#draft?.close();
 		this.#sqlite.close();

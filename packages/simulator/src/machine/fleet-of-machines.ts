@@ -9,6 +9,8 @@ export interface DatabaseServer {
 	readonly name: string;
 	crash(): void;
 	restart(): void;
+	/** Returns a function that takes it back to its present state; `undefined` if its engine cannot. */
+	copy(): (() => void) | undefined;
 	/** Its process, which can be paused; `undefined` while it is down. */
 	readonly process: MachineProcess | undefined;
 }
@@ -117,6 +119,11 @@ export class FleetOfMachines {
 		const server = this.#servers.get(name);
 		if (server !== undefined) server.restart();
 		else if (this.machine(name).process === undefined) this.#start(this.machine(name));
+	}
+
+	/** See `DatabaseServer.copy`. Any other machine has no copy. */
+	copy(name: string): (() => void) | undefined {
+		return this.#servers.get(name)?.copy();
 	}
 
 	/** Starts the successor of a process that continues to run. `endTwin` ends the old one. */

@@ -205,6 +205,15 @@ const windows = {
 			return { text, end: () => fleet.restart(machine) };
 		},
 	},
+	'database.rewind': {
+		everyMs: 2_000,
+		durationMs: [50, 5_000],
+		begin: (fleet, random) => {
+			const machine = pick(fleet.databases, random);
+			const end = machine === undefined ? undefined : fleet.copy(machine);
+			return end && { text: `the standby of ${machine} falls behind, and then takes over`, end };
+		},
+	},
 } satisfies Partial<Record<FaultName, Window>>;
 
 function end(

@@ -215,6 +215,11 @@ export interface FaultsByHand {
 	 * other direction works.
 	 */
 	oneWayPartition(from: readonly string[], to: readonly string[]): { rejoin(): void };
+	/**
+	 * Gives a database server a standby that has its present state, and gets no more commits. `promote` replaces the server
+	 * by it, once, which loses all commits in between. Throws `TypeError` for a service that declares PostgreSQL.
+	 */
+	detachStandby(machine: string): { promote(): void };
 	/** Breaks all connections between two machines. */
 	reset(machine: string, other: string): void;
 	/** Ends all faults for good, including those that the run has planned. */

@@ -27,7 +27,7 @@ export function selectFaults(selection: FaultSelection): readonly FaultName[] {
 }
 
 /** Faults that must be selected by name, because hardly any app survives them. */
-const onlyByName: ReadonlySet<string> = new Set<FaultName>(['disk.bit-rot']);
+const onlyByName: ReadonlySet<string> = new Set<FaultName>(['disk.bit-rot', 'database.rewind']);
 
 function matches(name: string, wanted: string): boolean {
 	if (!wanted.endsWith('*')) return name === wanted;

@@ -39,6 +39,20 @@ export function faultsByHand(
 			note([machine], `${machine} loses its power`);
 			machines.crash(machine, 'power-loss');
 		},
+		detachStandby: (machine) => {
+			machines.check(machine);
+			const goBack = machines.copy(machine);
+			if (goBack === undefined)
+				throw new TypeError(
+					`'detachStandby' needs a database server with portable SQL, unlike '${machine}'.`,
+				);
+			note([machine], `the standby of ${machine} falls behind`);
+			const promote = (): void => {
+				note([machine], `the standby of ${machine} takes over`);
+				goBack();
+			};
+			return { promote };
+		},
 		stop: (machine) => {
 			requireProcess(machines, 'stop', machine);
 			note([machine], `${machine} is asked to stop, and starts again`);

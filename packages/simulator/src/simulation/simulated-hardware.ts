@@ -120,7 +120,11 @@ export class SimulatedHardware {
 	): Promise<Database> {
 		const { kernel, network } = this.#options;
 		const dialect = this.dialectOf(name);
-		const connect = () => SimulatedConnection.open(name, network, process);
+		const connect = async (): Promise<SimulatedConnection> => {
+			const connection = await SimulatedConnection.open(name, network, process);
+			connection.serverRun = this.#servers.get(name)?.serverRun;
+			return connection;
+		};
 		return engine.ServerDatabase.open({
 			name,
 			dialect,

@@ -1,0 +1,44 @@
+import type { Mutant } from './mutant.ts';
+
+const directory = 'packages/flotilla/src/features';
+const simulations = ['nothing later is lost when a database goes back in time'];
+
+/** Bugs that show only when a database has lost commits. */
+export const rewindBugs: readonly Mutant[] = [
+	{
+		name: 'rewind: reader keeps its position',
+		story: 'A log only grows, so a reader continues where it was after it has reconnected.',
+		file: `${directory}/events/log-dispatcher.ts`,
+		changes: [['database.continuity?.onBreak(() => this.#forgetQueues());', '']],
+		simulations,
+	},
+	{
+		name: 'rewind: position without its epoch',
+		story: 'A cursor that is not beyond the end of its log is valid.',
+		file: `${directory}/events/epochs.ts`,
+		changes: [
+			["if (areDifferent(epoch, markAt(extent, position).epoch)) return 'lost';", 'void epoch;'],
+		],
+		simulations,
+	},
+	{
+		name: 'rewind: saga continues from memory',
+		story: 'The saga still has this owner and this epoch, so its journal is the one in memory.',
+		file: `${directory}/sagas/saga-runner.ts`,
+		changes: [
+			['saga.breaks = this.#parts.unit.database.continuity?.breaks;', ''],
+			['this.abort(saga.id);', 'void saga;'],
+		],
+		simulations,
+	},
+	{
+		name: 'rewind: outcome of a job outlives its effect',
+		story: 'The call of the job has returned, so the job can be deleted when the database is back.',
+		file: `${directory}/jobs/job-dispatcher.ts`,
+		changes: [
+			['this.#claimed.forget();', ''],
+			['database.continuity?.breaks !== breaks', 'breaks === -1'],
+		],
+		simulations,
+	},
+];

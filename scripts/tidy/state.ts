@@ -11,6 +11,8 @@ const ALLOWED: Readonly<Record<string, string>> = {
 		'follows a chain of calls, never crosses processes',
 	'packages/flotilla/src/features/two-phase-commit/atomic-run.ts runs':
 		'follows a chain of calls, never crosses processes',
+	'packages/flotilla/src/database/branch.ts paths':
+		'follows a chain of calls, never crosses processes',
 	'packages/flotilla/src/database/row-decoding.ts decoders': 'a pure function of a schema, kept',
 	'packages/flotilla/src/features/event-sourcing/aggregate.ts wireSchemas':
 		'a pure function of a schema, kept',

@@ -43,6 +43,98 @@ test('services that share a schema keep their rows in each layout', { skip }, as
 	assert.deepEqual(await inDatabase(things, apart, 'select 1', 'select max(id) from cats'), [[2]]);
 });
 
+/** The migrations of two services in the order of their releases. Each needs the one before it. */
+const releases = [
+	[0, 'create table users (id int primary key); insert into users values (1)'],
+	[
+		1,
+		'create table orders (id int primary key, user_id int references users); insert into orders values (1, 1)',
+	],
+	[0, 'alter table users add last_order int references orders; update users set last_order = 1'],
+	[
+		1,
+		`create function has_order(given int) returns boolean language sql as 'select last_order is not null from users where id = given';
+		alter table orders add check (has_order(user_id) is true)`,
+	],
+] as const;
+
+function linked(names: readonly string[], schemas: readonly string[]) {
+	const services = names.map((name, index) =>
+		service(
+			contract(name, { version: 1 }),
+			{
+				migrations: releases.flatMap(([owner, sql], at) =>
+					owner === index ? { name: `000${at}`, sql } : [],
+				),
+				database: { dialect: 'postgres', schema: schemas[index] as string, searchPath: schemas },
+			},
+			() => ({}),
+		),
+	);
+	// This one is between the two in a snapshot.
+	const between = service(contract('middle', { version: 1 }), { migrations: [] }, () => ({}));
+	return app('shop', services.toSpliced(1, 0, between as never));
+}
+
+for (const [names, schemas] of [
+	[
+		['users', 'accounts'],
+		['shop', 'shop'],
+	],
+	[
+		['people', 'sales'],
+		['one', 'other'],
+	],
+	[
+		['users', 'accounts'],
+		['one', 'other'],
+	],
+] as const) {
+	test(`${names.join(' and ')} in the schemas ${schemas} migrate, restore and move into a new database`, {
+		skip,
+	}, async () => {
+		const shop = linked(names, schemas);
+		const [source, file] = [await places.onServer(), places.newPath()];
+		await migrateApp(shop, source);
+		const query = `select count(*)::int from ${schemas[0]}.users join ${schemas[1]}.orders o on o.id = last_order`;
+		await inDatabase(shop, source, `insert into ${schemas[0]}.users values (2, 1)`);
+		await backUp(shop, file, source);
+		const [target, { databases }] = [await places.onServer(), await places.onServer()];
+		assert.deepEqual((await restore(shop, file, target)).warnings, []);
+		await move(shop, { ...target, to: databases });
+		assert.deepEqual(await inDatabase(shop, { ...target, databases }, 'select 1', query), [[2]]);
+	});
+}
+
+test('a restore repeats the order in which the migrations have run', { skip }, async () => {
+	// In another order both succeed too, but `b` makes the table.
+	const scripts = {
+		b: 'create table if not exists cats (id int)',
+		a: 'create table if not exists cats (id int, name text)',
+	};
+	const [source, target, file] = [
+		await places.onServer(),
+		await places.onServer(),
+		places.newPath(),
+	];
+	await inDatabase(sharing({ a: scripts.a }), source, `insert into public.cats values (1, 'Tom')`);
+	await migrateApp(sharing(scripts), source);
+	await backUp(sharing(scripts), file, source);
+	await restore(sharing(scripts), file, target);
+	assert.deepEqual(
+		await inDatabase(sharing(scripts), target, 'select 1', 'select name from cats'),
+		[['Tom']],
+	);
+});
+
+test('a migration that fails in every order is named', { skip }, async () => {
+	const things = sharing({ a: 'select from missing', b: filled('cats') });
+	await assert.rejects(migrateApp(things, await places.onServer()), {
+		message: /'0001' of 'a' was rejected.*"missing".*commit in turn/s,
+		effect: 'unknown',
+	});
+});
+
 test('a schema is missed although a service declares its name in another database', {
 	skip,
 }, async () => {

@@ -11,6 +11,7 @@ import { gunzipSync, gzipSync } from 'node:zlib';
 import { postgres } from '@flotilla/postgres';
 import { backUp, type CopyProgress, move, restore } from '@flotilla/server/backup';
 import { app, contract, service } from 'flotilla';
+import type { Databases } from 'flotilla/engine';
 import { migrateApp, run } from 'flotilla/run';
 import { eventually } from '../../examples/shop/app/src/testing-shop.ts';
 import { startPooler, withoutPooler } from '../../packages/engines/postgres/src/testing-pooler.ts';
@@ -171,6 +172,25 @@ test('no process starts on the source of a move, unless the move has failed', {
 	assert.equal(state, 'tried');
 });
 
+test('a move sees a process that starts just before its marks', { skip }, async () => {
+	const source = await places.onServer();
+	await migrateApp(first, source);
+	await using started = new AsyncDisposableStack();
+	let opens = 0;
+	// Each source is opened once to lock it. The next time is between the first look for processes and the marks.
+	const open: typeof source.databases.open = async (...args) => {
+		if (++opens === first.services.length + 1)
+			started.use(await run(first, { ...source, dataDir: places.newPath() }));
+		return source.databases.open(...args);
+	};
+	const databases = {
+		open,
+		inspect: source.databases.inspect?.bind(source.databases),
+	} as Databases;
+	await assert.rejects(move(first, { ...source, databases, to: 'embedded' }), /in use/);
+	await migrateApp(first, source);
+});
+
 test('a restore names a service that its snapshot lacks', async () => {
 	const added = service(contract('added', { version: 1 }), { migrations: [] }, () => ({}));
 	const { warnings } = await restore(
@@ -205,6 +225,20 @@ test('both directions work behind a pooler in transaction mode', {
 	await backUp(first, snapshot, pooled);
 	await restore(first, snapshot, target);
 	await expectMembers(target, ['ada']);
+});
+
+test('a move behind a pooler tells its own sessions from those of the app', {
+	skip: skip || withoutPooler,
+}, async () => {
+	const prefix = `test_moved_${process.pid}_`;
+	places.defer(() => dropDatabases(prefix));
+	await migrateApp(first, { ...places.embedded(), databases: postgres({ url, prefix }) });
+	await using pooler = await startPooler(url, 'pool_mode = transaction');
+	await move(first, {
+		...places.embedded(),
+		databases: postgres({ url: pooler.url, prefix }),
+		to: 'embedded',
+	});
 });
 
 test('a later version migrates the restored rows, and an earlier one rejects its snapshot', async () => {

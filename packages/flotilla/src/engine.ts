@@ -90,6 +90,7 @@ export type {
 	SqlStatement,
 	SqlValue,
 } from './host/database.ts';
+export { toolPrefix } from './host/database.ts';
 export type { Disk, DiskFile, DiskLock, OpenOptions } from './host/disk.ts';
 // Faults.
 export { type FaultName, type FaultPoint, type FaultPoints, faults } from './host/faults.ts';

@@ -18,8 +18,8 @@ export {
 	type MigrateOptions,
 	migrateApp,
 	openAppDatabases,
-	type PlannedDatabase,
 } from './run/migrate-app.ts';
+export type { MigrationPlace, PlannedDatabase } from './run/migration-order.ts';
 export { checkData, checkOptions, run } from './run/run.ts';
 export type { RunOptions } from './run/run-options.ts';
 export { type SagaChecker, sagaChecker } from './run/saga-checker.ts';

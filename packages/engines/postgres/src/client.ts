@@ -2,6 +2,7 @@ import { readFile } from 'node:fs/promises';
 import type { Duplex } from 'node:stream';
 import type { SecureVersion, ConnectionOptions as TlsOptions } from 'node:tls';
 import { FlotillaError } from 'flotilla';
+import { toolPrefix } from 'flotilla/engine';
 import pg from 'pg';
 
 /** The default timeout for connecting to a server that does not respond. */
@@ -15,6 +16,8 @@ export interface ClientOptions {
 	readonly fallbackDatabase?: string;
 	/** The name of the service. */
 	readonly name: string;
+	/** Whether no service runs on the connection. */
+	readonly isTool?: boolean | undefined;
 	/** Creates the socket, for a server in this process. */
 	readonly stream?: () => Duplex;
 }
@@ -68,7 +71,7 @@ function sslModeOf(parameters: URLSearchParams): string {
 
 function configOf(
 	url: URL,
-	{ database, fallbackDatabase, name, stream }: ClientOptions,
+	{ isTool, database, fallbackDatabase, name, stream }: ClientOptions,
 ): pg.ClientConfig {
 	const get = (parameter: string) => url.searchParams.get(parameter) ?? undefined;
 	const timeoutS = get('connect_timeout');
@@ -80,7 +83,7 @@ function configOf(
 		password: get('password') ?? decodeURIComponent(url.password),
 		database:
 			database ?? get('dbname') ?? (decodeURIComponent(url.pathname.slice(1)) || fallbackDatabase),
-		application_name: get('application_name') ?? `flotilla ${name}`,
+		application_name: (isTool ? toolPrefix : '') + (get('application_name') ?? `flotilla ${name}`),
 		options: get('options'),
 		connectionTimeoutMillis: timeoutS === undefined ? CONNECT_TIMEOUT_MS : Number(timeoutS) * 1_000,
 		keepAlive: get('keepalives') !== '0',

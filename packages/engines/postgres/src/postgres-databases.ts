@@ -131,7 +131,7 @@ export class PostgresDatabases implements Databases {
 		const physicalName = this.#physicalName(name);
 		try {
 			const place = await this.#placeOf(name, servers);
-			const plain = this.#connectionTo(name, place, limits);
+			const plain = { ...this.#connectionTo(name, place, limits), isTool: options.isTool };
 			const schemas = this.#schemasIn(name, place);
 			const connection = await prepare(servers, plain, { schemas, declaration });
 			return await ServerDatabase.open(this.#clientOptions(servers, connection, options));
@@ -183,7 +183,10 @@ export class PostgresDatabases implements Databases {
 		const physicalName = this.#physicalName(name);
 		const servers = serversOf(this.#options.url, 'url', name);
 		const connect = (place: Place) =>
-			connectUnlessMissing(servers, this.#connectionTo(name, place, defaultLimits));
+			connectUnlessMissing(servers, {
+				...this.#connectionTo(name, place, defaultLimits),
+				isTool: true,
+			});
 		const schemasIn = (place: Place) => this.#schemasIn(name, place);
 		try {
 			const place = await this.#placeOf(name, servers);
@@ -226,7 +229,7 @@ export class PostgresDatabases implements Databases {
 	async #placeOf(service: string, servers: Servers): Promise<Place> {
 		const place = this.#configuredPlace(service);
 		if (this.#options.layout !== undefined) return place;
-		const own = this.#connectionTo(service, place, defaultLimits);
+		const own = { ...this.#connectionTo(service, place, defaultLimits), isTool: true };
 		return choosePlace({
 			service,
 			name: own.physicalName,

@@ -427,7 +427,12 @@ export interface OpenDatabaseOptions {
 	readonly among?: number;
 	/** The limits of the process; `defaultLimits` by default. */
 	readonly limits?: Limits;
+	/** Whether no service runs on it. On a server, the name of each session then begins with `toolPrefix`. */
+	readonly isTool?: boolean | undefined;
 }
+
+/** Lets a tool tell its own sessions from those of the app. */
+export const toolPrefix = 'tool of ';
 
 /** How long a transaction may wait behind others of its process. It is checked whenever the line moves, except for the first. */
 export interface QueueLimit {

@@ -1,10 +1,10 @@
 import type { PendingMigration } from '../database/migrate.ts';
-import type { MigrationPlan } from '../database/migration-steps.ts';
-import type { Database, Databases } from '../host/database.ts';
+import type { Databases } from '../host/database.ts';
 import { nodeHost } from '../node/node-host.ts';
 import type { App } from '../service/app.ts';
 import { Telemetry } from '../telemetry/telemetry.ts';
 import { planOf } from './features.ts';
+import type { MigrationPlace, PlannedDatabase } from './migration-order.ts';
 import { closeDatabases, openDatabases } from './open-databases.ts';
 import { resolveLimits } from './resolve-limits.ts';
 import { servedServices } from './run.ts';
@@ -24,6 +24,7 @@ export interface MigrateOptions
 /**
  * Runs the pending migrations of an app, and no code of its services. No database commits before the
  * migrations of all have succeeded, up to the first with `transaction: false`. On a server, one waits at most 3 s for the others.
+ * Services that share a schema, and new ones in one database, commit in turn instead, in an order that works.
  *
  * @returns The migrations that were pending.
  * @throws {FlotillaError} A migration was rejected, and none took effect if its `effect` is `none`. After an error of a database, some
@@ -41,12 +42,6 @@ export async function migrateApp(
 	return pending;
 }
 
-/** The database of a service, and its migrations. */
-export interface PlannedDatabase {
-	readonly database: Database;
-	readonly plan: MigrationPlan;
-}
-
 /** The databases of an app without its services. Embedded ones are locked until they are disposed of. */
 export interface AppDatabases extends AsyncDisposable {
 	readonly plans: readonly PlannedDatabase[];
@@ -54,7 +49,10 @@ export interface AppDatabases extends AsyncDisposable {
 	directoryOf(service: string): string;
 	/** Returns the pending migrations, and changes nothing. */
 	check(plans: readonly PlannedDatabase[]): Promise<readonly PendingMigration[]>;
-	migrate(plans: readonly PlannedDatabase[]): Promise<void>;
+	/** @param history The order in which the migrations have run elsewhere. Services in one database follow it. */
+	migrate(plans: readonly PlannedDatabase[], history?: readonly MigrationPlace[]): Promise<void>;
+	/** Returns the names of the services that may use each other's tables, for each database of a server that has such. */
+	neighbours(): Promise<readonly (readonly string[])[]>;
 	/** Records in the data directory where the databases are. */
 	record(): Promise<void>;
 }
@@ -90,6 +88,7 @@ export async function openAppDatabases(
 	// A process without databases does not load these.
 	const { checkMigrations, migrateTogether } = await import('../database/migrate.ts');
 	const { waitOptionsOf } = await import('../database/migration-waits.ts');
+	const { migrateInOrder, neighboursAmong } = await import('./migration-order.ts');
 	const host = nodeHost();
 	const limits = resolveLimits(options.limits);
 	// In one order for all versions, or two runs could wait for each other.
@@ -105,23 +104,29 @@ export async function openAppDatabases(
 		databases: options.databases ?? host.databases,
 		storage,
 		rerunShare: 0,
+		isTool: true,
 		limits,
 	});
 	opened.defer(() => closeDatabases(databases));
 	const isOnServer = options.databases !== undefined;
 	const plans = services.flatMap((service) => planOf(app, service, { databases, isOnServer }));
 	const kept = opened.move();
+	const check: AppDatabases['check'] = async (checked) => {
+		const pending: PendingMigration[] = [];
+		for (const { database, plan } of checked)
+			pending.push(...(await checkMigrations(database, plan, host.crypto)));
+		return pending;
+	};
+	const migrate = (together: readonly PlannedDatabase[]): Promise<void> =>
+		migrateTogether(together, host, waitOptionsOf(limits, new Telemetry(host)));
+	const listed = app.services.map(({ contract }) => contract.name);
 	return {
 		plans,
 		directoryOf: (service) => storage.directoryOf(service),
-		async check(checked) {
-			const pending: PendingMigration[] = [];
-			for (const { database, plan } of checked)
-				pending.push(...(await checkMigrations(database, plan, host.crypto)));
-			return pending;
-		},
-		migrate: (migrated) =>
-			migrateTogether(migrated, host, waitOptionsOf(limits, new Telemetry(host))),
+		check,
+		migrate: (migrated, history) => migrateInOrder(migrated, { check, migrate, listed, history }),
+		neighbours: async () =>
+			(await neighboursAmong(plans)).map((group) => group.map(({ database }) => database.name)),
 		record: () => storage.record(directory),
 		[Symbol.asyncDispose]: () => kept.disposeAsync(),
 	};

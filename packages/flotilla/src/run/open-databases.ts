@@ -13,6 +13,7 @@ export interface OpenDatabasesParts {
 	readonly storage: Storage;
 	readonly rerunShare: number;
 	readonly limits: Limits;
+	readonly isTool?: boolean;
 }
 
 /**
@@ -21,7 +22,7 @@ export interface OpenDatabasesParts {
  */
 export async function openDatabases(
 	services: readonly Service[],
-	{ databases, storage, rerunShare, limits }: OpenDatabasesParts,
+	{ databases, storage, rerunShare, limits, isTool }: OpenDatabasesParts,
 ): Promise<ReadonlyMap<string, Database>> {
 	const owners = services.filter(({ migrations }) => migrations !== undefined);
 	await storage.checkFiles(databases);
@@ -36,6 +37,7 @@ export async function openDatabases(
 				rerunShare,
 				among: owners.length,
 				limits,
+				isTool,
 			};
 			const database = await databases.open(name, options);
 			opened.set(name, database);

@@ -55,7 +55,7 @@ export async function writeSource(
 		({ kind, service }) => kind === 'shared' && servicesWithCrdts(app).includes(service),
 	);
 	const services: ServiceHead[] = [];
-	for (const [name, reader] of source.readers) services.push(await describe(name, reader));
+	for (const [name, reader] of source.readers) services.push(await describe(name, reader, source));
 	const crdts = [...new Set(journals.map(({ service }) => service))];
 	const warnings = [
 		...(source.warnings ?? []),
@@ -79,14 +79,18 @@ export async function writeSource(
 export async function migrationsOf(
 	service: string,
 	reader: TableReader,
+	{ isMarked }: Pick<Source, 'isMarked'> = {},
 ): Promise<ServiceHead['migrations']> {
-	const migrations = (await recordsOf(reader, 'flotilla_migrations')).map((row) => ({
-		owner: String(row.owner),
-		name: String(row.name),
-		checksum: String(row.checksum),
-		appliedAtMs: Number(row.applied_at_ms),
-		isCompatible: row.compatible === 1,
-	}));
+	const rows = await recordsOf(reader, 'flotilla_migrations');
+	const migrations = rows
+		.filter(({ name }) => !isMarked || name !== blockingMarks.moved.name)
+		.map((row) => ({
+			owner: String(row.owner),
+			name: String(row.name),
+			checksum: String(row.checksum),
+			appliedAtMs: Number(row.applied_at_ms),
+			isCompatible: row.compatible === 1,
+		}));
 	if (migrations.length === 0) fail(`The database '${service}' has never been migrated.`);
 	const mark = Object.values(blockingMarks).find(({ name }) =>
 		migrations.some((one) => one.name === name),
@@ -95,8 +99,12 @@ export async function migrationsOf(
 	return migrations;
 }
 
-async function describe(service: string, reader: TableReader): Promise<ServiceHead> {
-	const migrations = await migrationsOf(service, reader);
+async function describe(
+	service: string,
+	reader: TableReader,
+	source: Source,
+): Promise<ServiceHead> {
+	const migrations = await migrationsOf(service, reader, source);
 	const generations = (await recordsOf(reader, 'flotilla_views')).map((row) => ({
 		projection: String(row.name),
 		version: Number(row.version),

@@ -144,6 +144,7 @@ async function lockDatabases(
 				.map(({ service }) => service);
 	const source = locked.use(await openAppDatabases(app, { ...location, serve }));
 	const onServer = databases ? source.plans.map(({ database }) => database) : [];
+	// A running app should not see the marks at all.
 	for (const database of onServer) await rejectIfInUse(database, sinceMs);
 	const switching = join(dataDir, SWITCHING);
 	const origin = JSON.stringify(
@@ -159,13 +160,14 @@ async function lockDatabases(
 	const undo = locked.use(new AsyncDisposableStack());
 	return {
 		async backUp(file) {
-			await using opened = new AsyncDisposableStack();
-			const source = await openSource(app, options, opened);
-			for (const [name, reader] of source.readers) await migrationsOf(name, reader);
-			// The copy would lack what a process writes that starts in the meantime. The readers do not see the marks.
+			if (onServer.length > 0) await checkSource(app, options);
 			await writeFile(switching, origin, { flush: true });
 			undo.defer(() => unmark(onServer, switching));
+			// No process starts after the marks, and none that started before them may still write when the copy begins.
 			for (const database of onServer) await markAsMoved(database);
+			for (const database of onServer) await rejectIfInUse(database, sinceMs);
+			await using opened = new AsyncDisposableStack();
+			const source = { ...(await openSource(app, options, opened)), isMarked: onServer.length > 0 };
 			await writeSource(app, file, { ...options, source });
 		},
 		async retire() {
@@ -180,6 +182,13 @@ async function lockDatabases(
 	};
 }
 
+/** Rejects databases that are missing, or have a mark already. */
+async function checkSource(app: App, options: CopyOptions): Promise<void> {
+	await using opened = new AsyncDisposableStack();
+	const { readers } = await openSource(app, options, opened);
+	for (const [name, reader] of readers) await migrationsOf(name, reader);
+}
+
 /** Two URLs may lead to one database, which a move would then mark as moved away. */
 async function rejectSameDatabase(
 	app: App,
@@ -188,7 +197,7 @@ async function rejectSameDatabase(
 ): Promise<void> {
 	for (const source of sources) {
 		const declaration = declarationOf(app, source.name);
-		const other = await target.open(source.name, { directory: '', declaration });
+		const other = await target.open(source.name, { directory: '', declaration, isTool: true });
 		const [own, others] = await Promise.all([source, other].map(identityOf)).finally(() =>
 			other.close(),
 		);

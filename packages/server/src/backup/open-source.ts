@@ -15,6 +15,8 @@ export interface Source {
 	readonly readers: ReadonlyMap<string, TableReader>;
 	readonly stored: readonly StoredData[];
 	readonly lockedMs: number;
+	/** Whether this move has marked the databases. The snapshot lacks that mark. */
+	readonly isMarked?: boolean;
 	readonly warnings?: readonly string[];
 }
 
@@ -92,7 +94,7 @@ async function openOnServer(
 		if (found?.id === undefined) noDatabase(name, found?.location ?? 'this engine');
 		await using brief = new AsyncDisposableStack();
 		const database = brief.adopt(
-			await databases.open(name, { directory: '', declaration }),
+			await databases.open(name, { directory: '', declaration, isTool: true }),
 			(one) => one.close(),
 		);
 		const run = await openSession(database, opened);

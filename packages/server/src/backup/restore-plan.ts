@@ -1,6 +1,6 @@
 import { hash } from 'node:crypto';
 import type { App, Migration } from 'flotilla';
-import type { PlannedDatabase } from 'flotilla/run';
+import type { MigrationPlace, PlannedDatabase } from 'flotilla/run';
 import { markOf } from './marks.ts';
 import { fail } from './options.ts';
 import type { Head, ServiceHead } from './snapshot/format.ts';
@@ -66,6 +66,14 @@ export function planAsOf(head: ServiceHead, { database, plan }: PlannedDatabase)
 			service,
 		},
 	};
+}
+
+/** The migrations of all services, in the order in which they have run. */
+export function historyOf({ services }: Head): readonly MigrationPlace[] {
+	return services
+		.flatMap(({ name, migrations }) => migrations.map((one) => ({ ...one, database: name })))
+		.filter(({ owner }) => owner === 'service')
+		.toSorted((left, right) => left.appliedAtMs - right.appliedAtMs);
 }
 
 /** A snapshot from the time when another tool ran the migrations records none. It has the schema of the baseline. */

@@ -70,12 +70,25 @@ export class RestoreTarget {
 		});
 	}
 
-	/** Commits the changes of `work` in one transaction. */
-	async replace(work: (writer: TableWriter) => Promise<void>): Promise<void> {
-		if (this.#database.dialect === 'postgres')
-			return replaceInPostgres(this.#database, this.service, work);
-		using file = new SqliteTables(this.#directory, this.service, 'write');
-		await file.replace(work);
+	/** Commits the changes of `work` for services that are in one database. Returns warnings. */
+	static async replace(
+		targets: readonly RestoreTarget[],
+		work: (target: RestoreTarget, writer: TableWriter) => Promise<void>,
+	): Promise<readonly string[]> {
+		if (targets.every((one) => one.#database.dialect === 'postgres')) {
+			return replaceInPostgres(
+				targets.map((one) => ({
+					database: one.#database,
+					service: one.service,
+					work: (writer) => work(one, writer),
+				})),
+			);
+		}
+		for (const one of targets) {
+			using file = new SqliteTables(one.#directory, one.service, 'write');
+			await file.replace((writer) => work(one, writer));
+		}
+		return [];
 	}
 
 	/** Lets the app start on it. */

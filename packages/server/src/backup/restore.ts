@@ -15,13 +15,14 @@ import {
 import { loadService } from './load-service.ts';
 import { type CopyOptions, type CopyResult, checkLocation, fail } from './options.ts';
 import { rejectIfInUse } from './postgres/session.ts';
-import { checkVersion, planAsOf } from './restore-plan.ts';
+import { checkVersion, historyOf, planAsOf } from './restore-plan.ts';
 import { RestoreTarget } from './restore-target.ts';
 import { syncDirectory } from './snapshot/file.ts';
-import type { Head } from './snapshot/format.ts';
+import type { Head, ServiceHead } from './snapshot/format.ts';
 import { RecordCursor } from './snapshot/record-cursor.ts';
 import { resultOf, verifiedHead } from './snapshot/verify.ts';
 import { checkSkipped, matchTables } from './table-match.ts';
+import type { TableWriter } from './tables.ts';
 
 /** The target of a restore. */
 export interface RestoreOptions extends CopyOptions {
@@ -108,6 +109,7 @@ async function restoreDatabases(
 			`${member.directory.path} belongs to a member. Set 'members', or use a new data directory.`,
 		);
 	checkJournals(journals, options);
+	const warnings = [...head.warnings];
 	{
 		await using resources = new AsyncDisposableStack();
 		const opened = await openTarget(app, options, resources);
@@ -125,8 +127,14 @@ async function restoreDatabases(
 				.filter(({ name }) => name === planned.database.name)
 				.map((one) => planAsOf(one, planned)),
 		);
-		await opened.migrate(plans);
-		await fill(targets, { file, head, journals }, options).catch(incomplete);
+		const neighbours = await opened.neighbours();
+		await opened.migrate(plans, historyOf(head));
+		// A process may have started before the marks.
+		for (const { database } of options.overwrite && databases ? plans : [])
+			await rejectIfInUse(database, sinceMs).catch(incomplete);
+		warnings.push(
+			...(await fill(targets, { file, head, journals, neighbours }, options).catch(incomplete)),
+		);
 	}
 	// Only now do the databases have the id of their data.
 	await using restored = await openAppDatabases(app, {
@@ -134,14 +142,13 @@ async function restoreDatabases(
 		serve: head.services.map(({ name }) => name),
 	});
 	await restored.record();
-	const warnings = [
-		...head.warnings,
+	warnings.push(
 		...absentServices(app, head),
 		...keptJournals(head, journals),
 		...skip.map(
 			(table) => `The table ${table} was skipped: the target keeps its own rows of it, if any.`,
 		),
-	];
+	);
 	return resultOf({ ...head, services: withoutTables(head, skip), warnings });
 }
 
@@ -235,29 +242,39 @@ async function pairingsOf(targets: ReadonlyMap<string, RestoreTarget>, { service
 	return pairings;
 }
 
+/** Returns warnings. @param neighbours The names of the services that share a database. */
 async function fill(
 	targets: ReadonlyMap<string, RestoreTarget>,
-	{ file, head, journals }: Verified & { readonly journals: readonly StoredData[] },
+	{
+		file,
+		head,
+		journals,
+		neighbours,
+	}: Verified & {
+		readonly journals: readonly StoredData[];
+		readonly neighbours: readonly (readonly string[])[];
+	},
 	options: RestoreOptions,
-): Promise<void> {
+): Promise<readonly string[]> {
 	const skipped = matchTables(await pairingsOf(targets, head), options.skip ?? []);
-	await using cursor = new RecordCursor(file, options);
-	for (const own of head.services) {
-		const target = targets.get(own.name) as RestoreTarget;
+	const names = head.services.map(({ name }) => name);
+	await using cursor = new RecordCursor(file, names, options);
+	const load = ({ service }: RestoreTarget, writer: TableWriter): Promise<void> => {
+		const own = head.services[names.indexOf(service.contract.name)] as ServiceHead;
 		const batchesOf = (table: string) =>
 			cursor.batches(own.name, table, own.tables.find(({ name }) => name === table)?.rows ?? 0);
-		await target.replace((writer) =>
-			loadService(writer, {
-				service: target.service,
-				head: own,
-				skipped,
-				batchesOf,
-			}),
-		);
+		return loadService(writer, { service, head: own, skipped, batchesOf });
+	};
+	const warnings: string[] = [];
+	const groups = Map.groupBy(names, (name) => neighbours.find((one) => one.includes(name)) ?? name);
+	for (const group of groups.values()) {
+		const together = group.map((name) => targets.get(name) as RestoreTarget);
+		warnings.push(...(await RestoreTarget.replace(together, load)));
 	}
 	await removeJournals(head, journals);
 	await writeJournals(cursor, options.dataDir);
 	for (const target of targets.values()) await target.release();
+	return warnings;
 }
 
 async function writeJournals(cursor: RecordCursor, directory: string): Promise<void> {

@@ -31,7 +31,7 @@ function canonicalOf(type: string): Canonical {
 	if (type === 'jsonb') return (value) => [JSON.parse(String(plain(value)), canonicalJson)];
 	if (type.startsWith('numeric'))
 		return (value) => String(plain(value)).replace(/\.0+$|(?<=\.\d*[1-9])0+$/, '');
-	if (/^timestamp.* with time zone$/.test(type))
+	if (type.startsWith('timestamp') && type.endsWith(' with time zone'))
 		return (value) => Date.parse(String(plain(value))) || plain(value);
 	return plain;
 }

@@ -12,7 +12,7 @@ export interface TableReader {
 	sequences(): Promise<readonly Sequence[]>;
 }
 
-/** A transaction that replaces the rows of a database. Foreign keys and triggers are off within it. */
+/** A transaction that replaces the rows of a database. Foreign keys, triggers, rules and checks that look beyond their row are off within it. */
 export interface TableWriter extends TableReader {
 	/** Runs one statement of portable SQL. */
 	run(statement: string): Promise<unknown>;

@@ -1,15 +1,24 @@
 import type { App } from 'flotilla';
+import { codeOf, type Dialect } from 'flotilla/engine';
 import type { ServiceHead } from './snapshot/format.ts';
 import { serviceTables } from './table-match.ts';
 
+const dialects = ['postgres', 'sqlite'] as const;
+
 /** Warns of tables and columns that no migration names, such as partitions made at run time. A snapshot has their rows, but no definition. */
 export function unmigratedWarnings(app: App, heads: readonly ServiceHead[]): readonly string[] {
-	const scripts = [...app.services, ...app.features, ...app.services.flatMap(({ uses }) => uses)]
-		.flatMap(({ migrations = [] }) => migrations)
-		.flatMap(({ sql }) => (typeof sql === 'string' ? sql : Object.values(sql)));
-	const words = new Set(scripts.flatMap(wordsOf));
+	const names = new Set(
+		[...app.services, ...app.features, ...app.services.flatMap(({ uses }) => uses)]
+			.flatMap(({ migrations = [] }) => migrations)
+			.flatMap(({ sql }) =>
+				dialects.flatMap((dialect) =>
+					namesIn(typeof sql === 'string' ? sql : sql[dialect], dialect),
+				),
+			),
+	);
+	const has = (name: string): boolean => names.has(name.toLowerCase());
 	const isNamed = ({ name }: { readonly name: string }): boolean =>
-		wordsOf(name).every((word) => words.has(word));
+		has(name) || name.split('.').every(has);
 	const places = heads.flatMap((head) => {
 		const { database } = app.services.find(({ contract }) => contract.name === head.name) ?? {};
 		// SQLite itself creates the tables behind a virtual one.
@@ -24,6 +33,10 @@ export function unmigratedWarnings(app: App, heads: readonly ServiceHead[]): rea
 	);
 }
 
-function wordsOf(text: string): readonly string[] {
-	return text.toLowerCase().match(/\w+/g) ?? [];
+/** Also those in strings, because a `do` block may create a table. */
+function namesIn(script: string, dialect: Dialect): readonly string[] {
+	return codeOf(script, dialect).flatMap(({ kind, value }) => [
+		value.toLowerCase(),
+		...(kind === 'string' ? namesIn(value, dialect) : []),
+	]);
 }

@@ -1,4 +1,5 @@
 import type { Service } from 'flotilla';
+import { afterPhrase, codeOf, nameOf } from 'flotilla/engine';
 import { backupLimits } from '../limits.ts';
 import { fail } from '../options.ts';
 import {
@@ -22,6 +23,8 @@ export class PostgresReader implements TableReader {
 	readonly relations: string;
 	readonly #run: Run;
 	#targets: ReadonlyMap<unknown, unknown> = new Map();
+	/** The tables of which a policy may hide rows. */
+	#filtered: readonly unknown[] = [];
 
 	constructor(run: Run, { database = {}, migrations = [] }: Service) {
 		const own = [
@@ -42,17 +45,18 @@ export class PostgresReader implements TableReader {
 	/** Call it first in each transaction. A policy that would hide rows then causes an error. */
 	async applySettings(): Promise<void> {
 		await this.#run(
-			"select set_config('row_security', 'off', true), set_config('timezone', 'UTC', true), set_config('intervalstyle', 'postgres', true)",
+			"select set_config('row_security', 'off', true), set_config('timezone', 'UTC', true), set_config('intervalstyle', 'postgres', true), set_config('bytea_output', 'hex', true)",
 		);
 	}
 
 	async tables(): Promise<readonly Table[]> {
 		const rows = await this.#run(`
-			select name, target, ${idOf('r.oid')} as id,
+			select name, target, ${idOf('r.oid')} as id, row_security_active(r.oid) as is_filtered,
 				(select coalesce(json_agg(json_build_object('name', attname, 'type', format_type(atttypid, atttypmod)) order by attnum), '[]')::text
 				from pg_attribute where attrelid = r.oid and attnum > 0 and not attisdropped and attgenerated = '') as columns
 			from ${this.relations} r where relkind = 'r' order by name`);
 		this.#targets = new Map(rows.map(({ name, target }) => [name, target]));
+		this.#filtered = rows.filter((row) => row.is_filtered).map(({ name }) => name);
 		const twice = rows.find(({ name, target }) => this.#targets.get(name) !== target);
 		if (twice !== undefined)
 			fail(
@@ -85,6 +89,10 @@ export class PostgresReader implements TableReader {
 	}
 
 	async count(table: Table): Promise<number> {
+		if (this.#filtered.includes(table.name))
+			fail(
+				`Row-level security may hide rows of '${table.name}' from this role. Use a role with BYPASSRLS.`,
+			);
 		return Number(
 			(await this.#run(`select count(*) as count from only ${this.targetOf(table)}`))[0]?.count,
 		);
@@ -152,12 +160,18 @@ const converterOf = new Map<string, (text: string) => Value>([
 	['bytea', (text) => ({ base64: Buffer.from(text.slice(2), 'hex').toString('base64') })],
 ]);
 
-/** Skips comments and strings. */
 function schemasCreatedBy(script: string): readonly string[] {
-	const found = script.matchAll(
-		/--.*|\/\*[\s\S]*?\*\/|'[^']*'|\bcreate\s+schema\s+(?:if\s+not\s+exists\s+)?(?:"([^"]+)"|(\w+))/gi,
-	);
-	return [...found].flatMap(([, exact, plain]) => exact ?? plain?.toLowerCase() ?? []);
+	const tokens = codeOf(script, 'postgres');
+	return tokens.flatMap((token, at) => {
+		// The body of a `do` block.
+		if (token.kind === 'string' && script[token.start] === '$')
+			return schemasCreatedBy(token.value);
+		const start = afterPhrase(tokens, at, 'create schema');
+		if (start === -1) return [];
+		const named = Math.max(start, afterPhrase(tokens, start, 'if not exists'));
+		// Without a name, the schema is named after its owner.
+		return nameOf(tokens[afterPhrase(tokens, named, 'authorization?')]) ?? [];
+	});
 }
 
 /** An expression that identifies a table among those of all servers. */

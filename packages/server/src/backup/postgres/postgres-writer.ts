@@ -1,44 +1,75 @@
 import type { Service } from 'flotilla';
 import type { Database, SqlSession } from 'flotilla/engine';
 import { isInvalidText, type Sequence, type Table, type Value } from '../snapshot/format.ts';
-import { quoted, type TableWriter } from '../tables.ts';
+import { literal, quoted, type TableWriter } from '../tables.ts';
 import { PostgresReader } from './postgres-reader.ts';
 import { type Run, runnerOf } from './session.ts';
+import { resume, type Suspension, suspend } from './suspensions.ts';
 
-/** Commits the changes of `work`. It needs to own the tables, but no superuser: foreign keys are dropped and added again. */
-export function replaceInPostgres(
-	database: Database,
-	service: Service,
-	work: (writer: TableWriter) => Promise<void>,
-): Promise<void> {
-	return database.exclusive(async (session) => {
-		const run = runnerOf(session);
-		// Nobody waits for the target, and a large source may keep this process busy for long.
-		await run('set local idle_in_transaction_session_timeout = 0');
-		const reader = new PostgresReader(run, service);
-		await reader.applySettings();
-		const suspended = await run(suspensionsOf(reader.relations));
-		for (const { before } of suspended) if (before !== null) await run(String(before));
-		await work(writerOf(session, reader));
-		for (const { after } of suspended) await run(String(after));
-	});
+/** The database of a service, and the work that replaces its rows. */
+export interface Replacement {
+	readonly database: Database;
+	readonly service: Service;
+	work(writer: TableWriter): Promise<void>;
 }
 
-/** A query for the statements that come before and after the rows. */
-function suspensionsOf(relations: string): string {
-	return `
-		select 1 as stage, k.oid::bigint as place, format('alter table %s drop constraint %I', target, conname) as before,
-			format('alter table %s add constraint %I %s', target, conname, pg_get_constraintdef(k.oid)) as after
-		from pg_constraint k join ${relations} r on r.oid = conrelid
-		where conparentid = 0 and conislocal and (contype = 'f' or not convalidated)
-		union all
-		select 2, t.oid::bigint, format('alter table %s disable trigger %I', target, tgname),
-			format('alter table %s enable %s trigger %I', target, case tgenabled when 'A' then 'always' end, tgname)
-		from pg_trigger t join ${relations} r on r.oid = tgrelid
-		where relkind = 'r' and not tgisinternal and tgenabled in ('O', 'A')
-		union all
-		select 3, oid::bigint, null, 'refresh materialized view ' || target from ${relations} r where relkind = 'm'
-		order by stage, place`;
+/**
+ * Replaces the rows of services in one database. Those with the same role share a transaction, because their constraints
+ * may read each other's tables. Returns warnings.
+ */
+export async function replaceInPostgres(all: readonly Replacement[]): Promise<readonly string[]> {
+	const located: Located[] = [];
+	for (const one of all) {
+		const [row] = await one.database.exclusive((session) =>
+			runnerOf(session)(
+				"select current_user::text as role, current_setting('search_path') as path",
+			),
+		);
+		located.push({ ...one, role: String(row?.role), searchPath: String(row?.path) });
+	}
+	const warnings: string[] = [];
+	for (const group of Map.groupBy(located, ({ role }) => role).values()) {
+		const { database } = group[0] as Located;
+		warnings.push(...(await database.exclusive((session) => replaceAll(session, group))));
+	}
+	return warnings;
+}
+
+interface Located extends Replacement {
+	readonly role: string;
+	readonly searchPath: string;
+}
+
+async function replaceAll(
+	session: SqlSession,
+	group: readonly Located[],
+): Promise<readonly string[]> {
+	const run = runnerOf(session);
+	// Nobody waits for the target, and a large source may keep this process busy for long.
+	await run('set local idle_in_transaction_session_timeout = 0');
+	let entered = group[0];
+	const members = group.map((member) => {
+		const query: SqlSession['query'] = async (statement) => {
+			if (entered !== member)
+				await run(`select set_config('search_path', ${literal(member.searchPath)}, true)`);
+			entered = member;
+			return await session.query(statement);
+		};
+		return {
+			...member,
+			session: { query },
+			reader: new PostgresReader(runnerOf({ query }), member.service),
+		};
+	});
+	const suspended: Suspension[] = [];
+	for (const { session, reader } of members) {
+		await reader.applySettings();
+		suspended.push(...(await suspend(runnerOf(session), reader.relations)));
+	}
+	// A table with a deferred check cannot be altered.
+	await run('set constraints all immediate');
+	for (const { work, session, reader } of members) await work(writerOf(session, reader));
+	return await resume(suspended);
 }
 
 function writerOf(session: SqlSession, reader: PostgresReader): TableWriter {

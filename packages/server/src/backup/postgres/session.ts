@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Database, SqlRow, SqlSession } from 'flotilla/engine';
+import { type Database, type SqlRow, type SqlSession, toolPrefix } from 'flotilla/engine';
 import { fail } from '../options.ts';
+import { literal } from '../tables.ts';
 
 /** Runs a statement without parameters. */
 export type Run = (statement: string) => Promise<readonly SqlRow[]>;
@@ -33,18 +34,21 @@ export function holdTransaction(database: Database, opened: AsyncDisposableStack
 }
 
 /**
- * Rejects a database to which a process of the app is connected.
+ * Rejects a database to which a process of the app, or an earlier tool, is connected. Only a look after a mark is certain,
+ * because a process may start at any time before it.
  *
- * @param sinceMs When this process began to connect, by `performance.now()`.
+ * @param sinceMs When this tool began to connect, by `performance.now()`.
  */
 export async function rejectIfInUse(database: Database, sinceMs: number): Promise<void> {
-	// The start of another role's session is null.
+	// The start of another role's session is null. The server cuts a name after 63 bytes.
 	const find = () =>
 		database.exclusive((session) =>
 			runnerOf(session)(`
-			select pid from pg_stat_activity
-			where datname = current_database() and application_name = current_setting('application_name') and pid <> pg_backend_pid()
-				and coalesce(backend_start < transaction_timestamp() - interval '${Math.ceil(performance.now() - sinceMs)} milliseconds', usename <> session_user)`),
+			select pid from pg_stat_activity, current_setting('application_name') as own
+			where datname = current_database() and pid <> pg_backend_pid() and case
+				when application_name <> own then left(${literal(toolPrefix)} || application_name, 63) = own
+				else coalesce(backend_start < transaction_timestamp() - interval '${Math.ceil(performance.now() - sinceMs)} milliseconds', usename <> session_user)
+			end`),
 		);
 	if ((await find()).length === 0) return;
 	// The sessions of a process that has just stopped end a moment later.

@@ -4,16 +4,27 @@ import type { Head, Row, SnapshotRecord } from './format.ts';
 
 /** Reads a verified snapshot once more, part by part. */
 export class RecordCursor implements AsyncDisposable {
-	readonly #records: ReturnType<typeof readSnapshot>;
+	readonly #open: () => ReturnType<typeof readSnapshot>;
+	readonly #services: readonly string[];
 	readonly #signal: AbortSignal | undefined;
+	#records: ReturnType<typeof readSnapshot>;
+	#serviceIndex = 0;
 
-	constructor(file: string, { signal, onProgress }: CopyOptions) {
-		this.#records = readSnapshot(file, (share) => onProgress?.({ phase: 'restoring', share }));
+	/** @param services Their names, in the order of the file. */
+	constructor(file: string, services: readonly string[], { signal, onProgress }: CopyOptions) {
+		this.#open = () => readSnapshot(file, (share) => onProgress?.({ phase: 'restoring', share }));
+		this.#records = this.#open();
+		this.#services = services;
 		this.#signal = signal;
 	}
 
-	/** Skips to the rows of a table, and yields that many. */
+	/** Skips to the rows of a table, and yields that many. For an earlier service, it reads the file from its start. */
 	async *batches(service: string, table: string, count: number): AsyncIterable<readonly Row[]> {
+		if (this.#services.indexOf(service) < this.#serviceIndex) {
+			await this.#records.return(undefined);
+			this.#records = this.#open();
+		}
+		this.#serviceIndex = this.#services.indexOf(service);
 		for (let left = count; left > 0; ) {
 			const record = await this.#next();
 			if (record === undefined)

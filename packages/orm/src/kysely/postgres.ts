@@ -11,6 +11,12 @@ import { HandleDriver } from './driver.ts';
 import { LazyCountCompiler, lazyResult } from './lazy-counts.ts';
 
 const writes = new Set(['INSERT', 'UPDATE', 'DELETE', 'MERGE']);
+const writeNodes = new Set([
+	'InsertQueryNode',
+	'UpdateQueryNode',
+	'DeleteQueryNode',
+	'MergeQueryNode',
+]);
 
 export function postgresDialect(connection: Connection): Dialect {
 	return {
@@ -29,7 +35,10 @@ async function execute<Row>(
 	const count = (): bigint => BigInt(result.rowCount);
 	const lazy = lazyResult<Row>(query, count);
 	if (lazy !== undefined) return lazy;
-	if (!writes.has(result.command)) return { rows: result.rows };
+	// Only plain SQL has to be read.
+	const isWrite =
+		query.kind === 'RawNode' ? writes.has(result.command) : writeNodes.has(query.kind);
+	if (!isWrite) return { rows: result.rows };
 	return {
 		rows: result.rows,
 		get numAffectedRows() {

@@ -1,4 +1,5 @@
 import type { QueryResult } from 'flotilla';
+import { describe } from 'flotilla/engine';
 import pg from 'pg';
 import { rowsByName } from '../rows.ts';
 
@@ -36,7 +37,7 @@ export function pgResult<Row>(config: PgQueryConfig, result: QueryResult): PgRes
 	);
 	return {
 		get command() {
-			return verbOf(text);
+			return commandOf(text, result);
 		},
 		get rowCount() {
 			return columns.length > 0 ? rows.length : result.changes;
@@ -46,21 +47,11 @@ export function pgResult<Row>(config: PgQueryConfig, result: QueryResult): PgRes
 	};
 }
 
-/** Comments, quoted text, parentheses and words. */
-const tokens = /--.*|\/\*[\s\S]*?\*\/|'[^']*'|"[^"]*"|[()]|\w+/g;
-const verbsAfterWith = new Set(['SELECT', 'INSERT', 'UPDATE', 'DELETE', 'MERGE']);
-
-/** Finds the verb of a statement, also behind `with`. */
-function verbOf(text: string): string {
-	let depth = 0;
-	let isBehindWith = false;
-	for (const [token] of text.matchAll(tokens)) {
-		if (token === '(') depth++;
-		if (token === ')') depth--;
-		if (!/^\w/.test(token)) continue;
-		const word = token.toUpperCase();
-		if (word === 'WITH') isBehindWith = true;
-		else if (!isBehindWith || (depth === 0 && verbsAfterWith.has(word))) return word;
-	}
-	return 'SELECT';
+function commandOf(text: string, { columns }: QueryResult): string {
+	const description = describe(text, 'postgres');
+	if (description.isUnderstood || !['with', ''].includes(description.verb))
+		return description.verb.toUpperCase();
+	// The verb is somewhere behind rare syntax. Only a write has no columns.
+	const write = ['merge', 'insert', 'update', 'delete'].find((verb) => description.names.has(verb));
+	return columns.length === 0 && write !== undefined ? write.toUpperCase() : 'SELECT';
 }

@@ -18,6 +18,9 @@ const TEXT = 'text|varchar|char|character';
 /** After these words, `lower (` begins the columns of a table or the parameters of a function. */
 const BEFORE_NAME = 'into|table|exists|references|view|with|function|.';
 
+/** Booleans, numbers and JSON accept these words, or their beginnings. */
+const WORDS = ['true', 'false', 'yes', 'no', 'on', 'off', 'null', 'nan', 'infinity'];
+
 interface Insertion {
 	readonly at: number;
 	readonly text: string;
@@ -93,10 +96,34 @@ function* inExpressions(
 		} else if (isSyntax(token, 'values') && isAfter('(')) {
 			const values = itemsAt(tokens, at + 1).flatMap((row) => itemsAt(row, 1));
 			for (const [only, more] of values) if (!more && hasNoTypeYet(only)) yield* around(only, only);
-		} else if (isAfter('->>|then|else') || (isAfter('<|>|<=|>=') && isConstant(tokens[at - 2]))) {
+		} else if (isAfter('->>|then|else') || comparesConstants(tokens, at)) {
 			if (hasNoTypeYet(token)) yield* around(token, token);
+		} else if (isSelected(tokens, at) && isOnlyText(token)) {
+			// In a union, the server infers no type for a constant with a collation.
+			yield* around(token, token, `::text${COLLATE})`);
 		}
 	}
+}
+
+/** Whether the token at an index is compared with a constant. */
+function comparesConstants(tokens: readonly Token[], at: number): boolean {
+	const isUpperBound = isSyntax(tokens[at - 1], 'and') && isSyntax(tokens[at - 3], 'between');
+	const operator = isUpperBound ? at - 3 : at - 1;
+	const left = operator - (isSyntax(tokens[operator - 1], 'not') ? 2 : 1);
+	return afterPhrase(tokens, operator, '<|>|<=|>=|between') !== -1 && isConstant(tokens[left]);
+}
+
+/** Whether the token at an index is a whole column of a result. */
+function isSelected(tokens: readonly Token[], at: number): boolean {
+	const isEnd = afterPhrase(tokens, at + 1, 'as|from|union|except|intersect|order') !== -1;
+	if (isSyntax(tokens[at - 1], ',')) return isEnd;
+	return isSyntax(tokens[at - 1], 'select') && (isEnd || afterPhrase(tokens, at + 1, ',|)') !== -1);
+}
+
+/** Whether a token is a string that no other portable type accepts. */
+function isOnlyText({ kind, value }: Token): boolean {
+	const start = value.toLowerCase();
+	return kind === 'string' && /^\p{L}/u.test(value) && !WORDS.some((one) => one.startsWith(start));
 }
 
 function isConstant(token: Token | undefined): boolean {

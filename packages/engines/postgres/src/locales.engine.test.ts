@@ -40,6 +40,8 @@ const queries = (one: string, other: string): readonly SqlStatement[] => [
 	sql`select case when ${one} < ${other} then 1 else 0 end as x, case when 'B' >= 'a' then 1 else 0 end as y`,
 	sql`with given (x) as (values (${one}), (${other}), ('B')) select x from given order by x`,
 	sql`select cast(${one} as text) as x union all select ${other} order by 1`,
+	sql`select 'a' as x, 'É' as y union all select 'B', 'z' union all select ${one}, ${other} order by x, y`,
+	sql`select case when ${one} between 'B' and ${other} then 1 when 'a' not between ${one} and 'Z' then 2 end as x`,
 	sql`select word from earlier order by word`,
 	sql`select word, rank from seeds order by rank`,
 	// These take a parameter for another type than text.

@@ -28,6 +28,7 @@ import { runCommand } from './run-command.mjs';
 
 const READY_LIMIT_MS = 30_000;
 const READY_POLL_MS = 50;
+const NOBODY = 65_534;
 /** The runtimes below a kubelet and below Compose, with their networks and DNS. */
 const CONTAINER_PACKAGES = [
 	'containerd',
@@ -43,18 +44,25 @@ const CONTAINER_PACKAGES = [
 
 const isRoot = process.getuid?.() === 0;
 const root = fileURLToPath(new URL('..', import.meta.url));
+const NEWEST_POSTGRES = join(isRoot ? '/opt/flotilla' : join(root, '.flotilla'), 'postgresql-18');
 const say = (text) => console.error(`engines: ${text}`);
 
 /**
  * `find` returns the path of an engine, `install` brings it. `start` returns the environment of the
- * command and, where something runs, how to stop it.
+ * command, `defaults` that other engines may replace, and, where something runs, how to stop it.
  */
 const ENGINES = {
 	postgres: {
 		install: () => apt('postgresql'),
-		find: () => findIn(globSync('/usr/lib/postgresql/*/bin').sort().reverse(), 'initdb'),
-		start: startPostgres,
+		find: () => findIn(globSync('/usr/lib/postgresql/*/bin').sort(), 'initdb'),
+		start: startOldestPostgres,
 		startContainer: startPostgresContainer,
+	},
+	'postgres-18': {
+		// The server does not run as root, so it may be unable to read root's clone.
+		...condaForge('postgresql=18', 'initdb', NEWEST_POSTGRES),
+		find: () => [join(NEWEST_POSTGRES, 'bin/initdb')].find(existsSync),
+		start: startProvidedPostgres,
 	},
 	chromium: {
 		find() {
@@ -167,8 +175,7 @@ function apt(...names) {
 }
 
 /** An executable that Debian lacks. Micromamba installs it inside of the clone. */
-function condaForge(name, binary = name) {
-	const directory = join(root, '.flotilla', name);
+function condaForge(name, binary = name, directory = join(root, '.flotilla', name)) {
 	return {
 		find: () => findIn([join(directory, 'bin')], binary),
 		install() {
@@ -209,7 +216,34 @@ function installNode24() {
 	spawnSync('npm', args, { cwd: directory, stdio: 'inherit' });
 }
 
-async function startPostgres(initdb) {
+async function startOldestPostgres(initdb) {
+	const { port, stop } = await startPostgres(initdb);
+	return { environment: postgresAt(port), stop };
+}
+
+/** As providers hand it out: one database with an ICU locale, whose owner cannot create others, in a zone that is not UTC. */
+async function startProvidedPostgres(initdb) {
+	const locale = ['--locale-provider=icu', '--icu-locale=en-US', '--set=timezone=Asia/Kolkata'];
+	const { port, stop } = await startPostgres(initdb, locale);
+	const statements = ['create role app login', 'create database app owner app'];
+	const args = [
+		...statements.flatMap((one) => ['-c', one]),
+		postgresAt(port).FLOTILLA_POSTGRES_URL,
+	];
+	const { status, stderr } = spawnSync(join(initdb, '../psql'), ['-X', ...args]);
+	if (status !== 0) {
+		await stop();
+		throw new Error(`its database cannot be created:\n${stderr}`);
+	}
+	const url = `postgres://app@127.0.0.1:${port}/app`;
+	return {
+		environment: { FLOTILLA_PROVIDED_POSTGRES_URL: url },
+		defaults: { FLOTILLA_POSTGRES_URL: url },
+		stop,
+	};
+}
+
+async function startPostgres(initdb, initOptions = []) {
 	const tool = (name) => join(initdb, '..', name);
 	const directory = mkdtempSync(join(tmpdir(), 'flotilla-postgres-'));
 	const data = join(directory, 'data');
@@ -218,11 +252,15 @@ async function startPostgres(initdb) {
 	if (isRoot) {
 		// PostgreSQL does not run as root.
 		const id = (flag) => Number(spawnSync('id', [flag, 'postgres'], { encoding: 'utf8' }).stdout);
-		Object.assign(options, { uid: id('-u'), gid: id('-g') });
+		Object.assign(options, { uid: id('-u') || NOBODY, gid: id('-g') || NOBODY });
 		chownSync(directory, options.uid, options.gid);
 	}
 	const cluster = ['-D', data, '-A', 'trust', '-U', 'postgres', '--no-sync'];
-	const made = spawnSync(initdb, [...cluster, '--encoding=UTF8', '--locale=C'], options);
+	const made = spawnSync(
+		initdb,
+		[...cluster, '--encoding=UTF8', '--locale=C', ...initOptions],
+		options,
+	);
 	if (made.status !== 0) throw new Error(`initdb failed:\n${made.stdout}${made.stderr}`);
 	const port = await freePort();
 	const settings = ['fsync=on', 'max_prepared_transactions=256', 'wal_level=logical'];
@@ -250,7 +288,7 @@ async function startPostgres(initdb) {
 		}
 		await sleep(READY_POLL_MS);
 	}
-	return { environment: postgresAt(port), stop };
+	return { port, stop };
 }
 
 async function startRedis(path) {
@@ -349,7 +387,8 @@ async function main(args, mode) {
 			}
 		}
 		if (command.length === 0) return running.length === names.length ? 0 : 1;
-		return await runCommand(command, Object.assign({}, ...running.map((one) => one.environment)));
+		const variables = ['defaults', 'environment'].flatMap((key) => running.map((one) => one[key]));
+		return await runCommand(command, Object.assign({}, ...variables));
 	} finally {
 		await Promise.all(running.map((one) => one.stop?.()));
 	}

@@ -4,6 +4,7 @@ import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { findTests, planJobs, SMOKE, select } from './plan.mjs';
+import { ON_PROVIDED, postgresFor } from './postgres-split.mjs';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const paths = findTests(root);
@@ -15,6 +16,13 @@ test('`npm test` and `test:all -- --rest` together run every file exactly once',
 	assert.deepEqual(jobs.flatMap(({ files }) => files).sort(), paths);
 	assert.deepEqual(select(paths, { all: true }).files, paths);
 	for (const path of ['scripts/doctest.ts', ...SMOKE]) assert.ok(paths.includes(path), path);
+});
+
+test('the listed files run on the provided PostgreSQL, if there is one, and all others do not', () => {
+	const variables = { FLOTILLA_PROVIDED_POSTGRES_URL: 'provided' };
+	const moved = paths.filter((path) => 'FLOTILLA_POSTGRES_URL' in postgresFor([path], variables));
+	assert.deepEqual(moved, ON_PROVIDED);
+	assert.deepEqual(postgresFor(ON_PROVIDED, { FLOTILLA_PROVIDED_POSTGRES_URL: undefined }), {});
 });
 
 test('`npm test` covers every package', () => {

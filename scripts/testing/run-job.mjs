@@ -10,6 +10,7 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
+import { postgresFor } from './postgres-split.mjs';
 import { EVENT } from './reporter.mjs';
 
 const POLL_MS = 500;
@@ -49,7 +50,11 @@ export async function runJob({ files, isolation, timeoutMs }, options) {
 	const args = [...preloads, '--test', `--test-reporter=${reporter}`];
 	args.push(`--test-isolation=${isolation}`, `--test-timeout=${timeoutMs}`, ...flags, ...paths);
 	const startedMs = performance.now();
-	const { exit, output } = await runNode(args, root, { idleLimitMs: timeoutMs + graceMs, limitMs });
+	const { exit, output } = await runNode(args, root, {
+		idleLimitMs: timeoutMs + graceMs,
+		limitMs,
+		variables: postgresFor(files, process.env),
+	});
 	const wallMs = performance.now() - startedMs;
 	const events = eventsOf(output, paths);
 	const isPartial = flags.some((flag) => /^--test-(?:name|skip)-pattern/.test(flag));
@@ -137,7 +142,7 @@ function transcribe({ event, name, ms, reason, text }) {
 }
 
 /** Resolves with the exit code and all output. Kills the process after `limitMs`, or if no test ends for `idleLimitMs`. */
-async function runNode(args, root, { idleLimitMs, limitMs }) {
+async function runNode(args, root, { idleLimitMs, limitMs, variables }) {
 	using directory = mkdtempDisposableSync(join(tmpdir(), 'flotilla-test-'));
 	// A file, because a process that a test leaves behind would keep a pipe open.
 	const path = join(directory.path, 'output');
@@ -146,7 +151,7 @@ async function runNode(args, root, { idleLimitMs, limitMs }) {
 		cwd: root,
 		stdio: ['ignore', log, log],
 		// Without this, a run inside of a test would report to that test.
-		env: { ...process.env, NODE_TEST_CONTEXT: undefined },
+		env: { ...process.env, ...variables, NODE_TEST_CONTEXT: undefined },
 	});
 	const stop = () => {
 		child.kill('SIGTERM');

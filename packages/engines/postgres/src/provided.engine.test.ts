@@ -70,15 +70,15 @@ describe('a timeout of the server', { skip }, () => {
 	test('transaction_timeout ends no migration, and holds again after it', async (t) => {
 		const [row] = await ask(server, "select current_setting('transaction_timeout', true) as value");
 		if (row?.value === null) return t.skip('the server is older than PostgreSQL 17');
-		const url = withParameter(server, 'options', '-c transaction_timeout=1s');
+		const url = withParameter(server, 'options', '-c transaction_timeout=2s');
 		await using opened = new AsyncDisposableStack();
 		const { database } = opened.adopt(await open(url, { layout: 'schema' }), (one) => one.close());
 		const session = opened.adopt(await database.openSession?.(), (one) => one?.close());
 		await Promise.all([
-			database.exclusive((locked) => locked.script('select pg_sleep(1.2)')),
-			session?.run('select pg_sleep(1.2)'),
+			database.exclusive((locked) => locked.script('select pg_sleep(2.1)')),
+			session?.run('select pg_sleep(2.1)'),
 		]);
 		const query = sql`select current_setting('transaction_timeout') as value`;
-		assert.equal((await database.transaction((one) => one.query(query))).rows[0]?.value, '1s');
+		assert.equal((await database.transaction((one) => one.query(query))).rows[0]?.value, '2s');
 	});
 });

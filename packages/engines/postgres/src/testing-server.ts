@@ -34,10 +34,10 @@ export interface TestServers extends AsyncDisposable {
 
 /** Returns `undefined` if the binaries of that server are on another machine, or in a container. */
 export async function testServers(url: string): Promise<TestServers | undefined> {
-	const admin = connect(url, { max: 1 });
-	const [paths] = await admin`select current_setting('data_directory') as data,
-		(select setting from pg_config where name = 'BINDIR') as binaries`;
-	await admin.end();
+	const [paths] = await runAsAdministrator(
+		url,
+		"select current_setting('data_directory') as data, (select setting from pg_config where name = 'BINDIR') as binaries",
+	);
 	const executable = (name: string): string => join(String(paths?.binaries), name);
 	if (!existsSync(executable('initdb')) || !existsSync(String(paths?.data))) return undefined;
 	const { uid, gid } = await stat(String(paths?.data));

@@ -98,7 +98,7 @@ const storage: Options = {
 			),
 		),
 		description:
-			'A PostgreSQL server to use instead of embedded SQLite. Needs [`@flotilla/postgres`](../how-to/use-postgresql.md); with a URL, the databases are named `APP_SERVICE`. A file is read and a function is called for each new connection, so that credentials can rotate. Do not pass a password by flag, where other users can read it.',
+			'A PostgreSQL server to use instead of embedded SQLite. Needs [`@flotilla/postgres`](../how-to/use-postgresql.md); with a URL, the databases or schemas are named `APP_SERVICE`. A file is read and a function is called for each new connection, so that credentials can rotate. Do not pass a password by flag, where other users can read it.',
 		variable: 'FLOTILLA_DATABASE',
 		flag: '--database <URL>',
 	},

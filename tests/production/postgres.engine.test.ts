@@ -70,38 +70,33 @@ test('a service leaves a pooler whose server has become a standby', {
 });
 
 // https://github.com/xataio/pgstream/pull/1208: a prepared statement kept the type that its column once had.
-testOnPostgres(
-	'a column that gets a wider type fails one call at most',
-	['cells'],
-	async (database) => {
-		await using replay = new Replay();
-		const { write } = (
-			await start(replay, cells('create table cells (value integer)'), database)
-		).client(Cells);
-		const table = `${database.prefix}cells.cells`;
-		const writeOnBothConnections = (value: number | string) =>
-			Promise.all(Array.from({ length: 8 }, () => write({ value })));
-		for (let round = 0; round < 3; round++) await writeOnBothConnections(1);
-		for (const [type, value] of [
-			['bigint', 2 ** 40],
-			['real', 0.5],
-			['double precision', 0.123456789012],
-			['text', 'one'],
-		] as const) {
-			await runAsAdministrator(
-				database.url,
-				`truncate ${table}; alter table ${table} alter value type ${type}`,
-			);
-			await write({ value }).catch(() => {});
-			for (let round = 0; round < 3; round++) await writeOnBothConnections(value);
-			const stored = await runAsAdministrator(
-				database.url,
-				`select distinct value::text from ${table}`,
-			);
-			assert.deepEqual([...stored], [{ value: `${value}` }]);
-		}
-	},
-);
+testOnPostgres('a column that gets a wider type fails no call', ['cells'], async (database) => {
+	await using replay = new Replay();
+	const { write } = (
+		await start(replay, cells('create table cells (value integer)'), database)
+	).client(Cells);
+	const table = `${database.prefix}cells.cells`;
+	const writeOnBothConnections = (value: number | string) =>
+		Promise.all(Array.from({ length: 8 }, () => write({ value })));
+	for (let round = 0; round < 3; round++) await writeOnBothConnections(1);
+	for (const [type, value] of [
+		['bigint', 2 ** 40],
+		['real', 0.5],
+		['double precision', 0.123456789012],
+		['text', 'one'],
+	] as const) {
+		await runAsAdministrator(
+			database.url,
+			`truncate ${table}; alter table ${table} alter value type ${type}`,
+		);
+		for (let round = 0; round < 3; round++) await writeOnBothConnections(value);
+		const stored = await runAsAdministrator(
+			database.url,
+			`select distinct value::text from ${table}`,
+		);
+		assert.deepEqual([...stored], [{ value: `${value}` }]);
+	}
+});
 
 // https://github.com/drizzle-team/drizzle-kit-mirror/issues/525: migrations that worked one by one failed in one transaction.
 testOnPostgres('migrations run together as they do one by one', ['cells'], async (database) => {

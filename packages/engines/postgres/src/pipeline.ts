@@ -5,6 +5,7 @@ import { serialize } from 'pg-protocol';
 import type { ResultColumn, ResultFields } from './decoding.ts';
 import { encodeParameters, needsTypes, type Parameter } from './encoding.ts';
 import {
+	changedTypes,
 	connectionError,
 	isStale,
 	lostCommit,
@@ -39,6 +40,10 @@ export class Step {
 	isCheck = false;
 	/** The result columns, shared with the prepared statement. */
 	description: Description = UNDESCRIBED;
+	/** The guards that were sent before it, and that the server has yet to describe. */
+	guardsInFlight = 0;
+	/** Whether the flight before has asked for the types of its parameters. Its transaction keeps them from changing. */
+	wasDescribed = false;
 	readonly rows: ResultFields[] = [];
 	/** The command tag, such as `INSERT 0 1`. Empty for an empty statement. */
 	tag = '';
@@ -56,6 +61,8 @@ interface Description {
 	columns: readonly ResultColumn[];
 	/** The revision of the statement that the server has. */
 	readonly revision: number;
+	/** Whether the server has reported the types of its parameters. */
+	isConfirmed?: true;
 }
 
 const UNDESCRIBED: Description = { columns: [], revision: 0 };
@@ -63,8 +70,10 @@ const UNDESCRIBED: Description = { columns: [], revision: 0 };
 /** The steps that were sent together. */
 interface Flight {
 	readonly steps: Step[];
-	/** The steps that were sent with a Parse message. */
-	readonly parsing: Step[];
+	/** The statements that were sent with a Parse message, each for a step. */
+	readonly parsing: { readonly step: Step; readonly statement: PostgresStatement }[];
+	/** The statements whose values were checked against remembered types. No COMMIT may follow them in the flight. */
+	readonly assumed: { readonly statement: PostgresStatement; readonly types: readonly number[] }[];
 	completed: number;
 	/** Whether the last step was only described, to learn the types of its parameters. */
 	endsWithDescribe: boolean;
@@ -105,6 +114,8 @@ export class Pipeline {
 	readonly #wire: Wire;
 	readonly #options: PipelineOptions;
 	readonly #prepared: Map<PostgresStatement, Description> = new Map();
+	/** The guards that were sent in the open transaction. Their locks keep the tables as they are. */
+	#guarded: PostgresStatement[] = [];
 	readonly #watchdog: NodeJS.Timeout;
 	#queue: Step[] = [];
 	#flight: Flight | undefined;
@@ -136,13 +147,9 @@ export class Pipeline {
 		client.connection.on('parameterStatus', ({ parameterName, parameterValue }) => {
 			if (parameterName === READ_ONLY) this.#isReportedReadOnly = parameterValue === 'on';
 		});
-		client.connection.on('parameterDescription', ({ dataTypeIDs }) => {
-			const statement = this.#current()?.statement;
-			if (statement === undefined) return;
-			if (statement.parameterTypes?.some((type, index) => type !== dataTypeIDs[index]))
-				statement.revision += 1;
-			statement.parameterTypes = dataTypeIDs;
-		});
+		client.connection.on('parameterDescription', ({ dataTypeIDs }) =>
+			this.#learnTypes(dataTypeIDs),
+		);
 	}
 
 	get isLost(): boolean {
@@ -243,7 +250,9 @@ export class Pipeline {
 		},
 		handleRowDescription: ({ fields }: { fields: readonly ResultColumn[] }): void => {
 			const step = this.#current();
-			if (step !== undefined && !step.isScript) step.description.columns = fields;
+			if (step === undefined || step.isScript) return;
+			if (step.guardsInFlight > 0) step.guardsInFlight -= 1;
+			else step.description.columns = fields;
 		},
 		handleDataRow: ({ fields }: { fields: ResultFields }): void => {
 			const step = this.#current();
@@ -285,6 +294,7 @@ export class Pipeline {
 		const flight: Flight = {
 			steps: [],
 			parsing: [],
+			assumed: [],
 			completed: 0,
 			endsWithDescribe: false,
 			error: undefined,
@@ -292,6 +302,7 @@ export class Pipeline {
 		this.#flight = flight;
 		const first = queue[0] as Step;
 		if (first.isScript) {
+			this.#guarded = [];
 			flight.steps.push(...queue.splice(0, 1));
 			this.#wire.query(first.statement.text);
 			return;
@@ -299,7 +310,8 @@ export class Pipeline {
 		const messages: Buffer[] = [];
 		while (flight.steps.length < queue.length && !flight.endsWithDescribe) {
 			const step = queue[flight.steps.length] as Step;
-			if (step.isScript) break;
+			if (step.isScript || (step.role === 'commit' && flight.assumed.length > 0)) break;
+			if (step.role !== 'inner') this.#guarded = [];
 			flight.steps.push(step);
 			this.#encodeStep(step, flight, messages);
 			if (step.role === 'standalone') break;
@@ -312,7 +324,10 @@ export class Pipeline {
 
 	#encodeStep(step: Step, flight: Flight, messages: Buffer[]): void {
 		const { statement, values } = step;
-		const name = this.prepares ? statement.name : '';
+		const followsColumns = statement.guards?.length !== 0;
+		// Patient work may change tables itself, and does not run again.
+		const name = this.prepares && !(followsColumns && this.isPatient) ? statement.name : '';
+		if (name !== '' && followsColumns) this.#encodeGuards(step, flight, messages);
 		const cached = name === '' ? undefined : this.#prepared.get(statement);
 		const prepared = cached?.revision === statement.revision ? cached : undefined;
 		step.description = prepared ?? { columns: [], revision: statement.revision };
@@ -321,20 +336,57 @@ export class Pipeline {
 				// The server may still have a statement that was dropped from the cache.
 				messages.push(serialize.close({ type: 'S', name }));
 				this.#prepared.set(statement, step.description);
-				flight.parsing.push(step);
+				flight.parsing.push({ step, statement });
 			}
 			messages.push(
 				serialize.parse({ name, text: statement.text, types: [...statement.declaredTypes] }),
 			);
 		}
-		flight.endsWithDescribe =
-			statement.parameterTypes === undefined &&
-			values.some(statement.isExact ? needsTypes : Array.isArray);
+		const types = statement.parameterTypes;
+		const isUnconfirmed = followsColumns && !step.description.isConfirmed && !step.wasDescribed;
+		if (
+			(types === undefined || isUnconfirmed) &&
+			values.some(statement.isExact ? needsTypes : Array.isArray)
+		) {
+			if (types === undefined) flight.endsWithDescribe = step.wasDescribed = true;
+			else flight.assumed.push({ statement, types });
+		}
 		if (prepared === undefined || flight.endsWithDescribe)
 			messages.push(serialize.describe({ type: 'S', name }));
 		if (flight.endsWithDescribe) return;
 		const parameters = encodeParameters(values, statement);
 		messages.push(serialize.bind({ statement: name, values: parameters }), serialize.execute());
+	}
+
+	/** Describing a guard locks its table, and fails if the columns have changed since the guard was prepared. */
+	#encodeGuards(step: Step, flight: Flight, messages: Buffer[]): void {
+		step.guardsInFlight = 0;
+		for (const statement of step.statement.guards ?? []) {
+			if (this.#guarded.includes(statement)) continue;
+			this.#guarded.push(statement);
+			const { name, text } = statement;
+			if (!this.#prepared.has(statement)) {
+				this.#prepared.set(statement, UNDESCRIBED);
+				flight.parsing.push({ step, statement });
+				messages.push(serialize.close({ type: 'S', name }), serialize.parse({ name, text }));
+			}
+			messages.push(serialize.describe({ type: 'S', name }));
+			step.guardsInFlight += 1;
+		}
+	}
+
+	#learnTypes(found: readonly number[]): void {
+		const step = this.#current();
+		if (step === undefined || step.guardsInFlight > 0) return;
+		const { statement } = step;
+		const differ = (types: readonly number[] = []): boolean =>
+			types.some((type, index) => type !== found[index]);
+		if (differ(statement.parameterTypes)) statement.revision += 1;
+		statement.parameterTypes = found;
+		step.description.isConfirmed = true;
+		// The statement is on its way, and only closing the connection is sure to undo it.
+		if (this.#flight?.assumed.some((one) => one.statement === statement && differ(one.types)))
+			this.lose(changedTypes());
 	}
 
 	/** @param status `I` if the server is outside of a transaction. */
@@ -387,11 +439,13 @@ export class Pipeline {
 		const code = 'code' in cause ? String(cause.code) : '';
 		const error = postgresError(name, cause);
 		const unexecuted = new Set(steps.slice(index));
-		for (const step of parsing) if (unexecuted.has(step)) this.#prepared.delete(step.statement);
+		for (const { step, statement } of parsing)
+			if (unexecuted.has(step)) this.#prepared.delete(statement);
+		this.#guarded = [];
 		// A changed table usually invalidates more than one statement.
 		if (isStale(error)) this.#prepared.clear();
-		// The server keeps the types of its parameters when a column changes, and then rejects values (22) or the text (42).
-		else if (/^[24]2/.test(code)) {
+		// The server keeps the types of the parameters, and may reject values (22) or the text (42) for them.
+		if (isStale(error) || /^[24]2/.test(code)) {
 			failed.statement.revision += 1;
 			failed.statement.parameterTypes = undefined;
 		}

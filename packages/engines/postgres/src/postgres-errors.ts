@@ -134,8 +134,18 @@ const FAILED_BEFORE = '25P02';
 
 /** Whether a statement failed because its table changed after it was prepared. */
 export function isStale(error: FlotillaError): boolean {
-	const { code, routine } = (error.cause ?? {}) as Partial<ServerError>;
+	return isOutdated(error.cause);
+}
+
+function isOutdated(error: unknown): boolean {
+	const { code, routine } = (error ?? {}) as Partial<ServerError>;
 	return code === '0A000' && routine === 'RevalidateCachedQuery';
+}
+
+/** The reason to give up a statement whose values were checked against types that have changed. It counts as stale. */
+export function changedTypes(): Error {
+	const error = new Error('a column has changed its type');
+	return Object.assign(error, { code: '0A000', routine: 'RevalidateCachedQuery' });
 }
 
 /** The error of a statement that did not run. */
@@ -157,7 +167,9 @@ export function isUnknownTransaction(error: unknown): boolean {
 
 function codeFor(error: unknown): ErrorCode {
 	const { code = '' } = error as Partial<ServerError>;
-	if (code === '40001' || code === '40P01') return 'FLOTILLA_DATABASE_CONTENTION';
+	// A savepoint must not recover from a stale statement: the whole function runs again.
+	if (code === '40001' || code === '40P01' || isOutdated(error))
+		return 'FLOTILLA_DATABASE_CONTENTION';
 	if (code === '53100') return 'FLOTILLA_DATABASE_FULL';
 	if (code === 'XX001' || code === 'XX002') return 'FLOTILLA_DATABASE_CORRUPT';
 	// Connection, resources, operator intervention (also timeouts), system and internal errors.

@@ -1,4 +1,10 @@
-import { hostLimits, rejectReservedVerb, type SqlStatement } from 'flotilla/engine';
+import {
+	type Description,
+	descriptionOf,
+	hostLimits,
+	rejectReservedVerb,
+	type SqlStatement,
+} from 'flotilla/engine';
 import { declaredType } from './encoding.ts';
 import { quotientsOf } from './quotients.ts';
 
@@ -13,6 +19,11 @@ export interface PostgresStatement {
 	parameterTypes: readonly number[] | undefined;
 	/** Rises when those types may no longer fit the tables. Each connection then prepares the statement again. */
 	revision: number;
+	/**
+	 * One `select *` for each table from whose columns the server may infer a type; `undefined` if the tables are unknown. A
+	 * prepared statement keeps its types when a column changes, and converts values through them. Its guard is rejected then.
+	 */
+	readonly guards: readonly PostgresStatement[] | undefined;
 	/** Whether a parameter that its type would change is rejected. A query library gets what its usual driver does. */
 	readonly isExact: boolean;
 	/** The positions of the result columns that are quotients or averages. */
@@ -35,6 +46,7 @@ export function unprepared(text: string): PostgresStatement {
 		declaredTypes: [],
 		parameterTypes: [],
 		revision: 0,
+		guards: [],
 		isExact: true,
 		quotients: NO_QUOTIENTS,
 	};
@@ -44,6 +56,8 @@ export function unprepared(text: string): PostgresStatement {
 export class StatementTexts {
 	readonly #byTemplate: WeakMap<readonly string[], PostgresStatement[]> = new WeakMap();
 	readonly #control: Map<string, PostgresStatement> = new Map();
+	/** By their texts. */
+	readonly #guards: Map<string, PostgresStatement> = new Map();
 	#prepared = 0;
 	/** Changes each statement and script before the server gets it. */
 	readonly adapt: (sql: string, declaredTypes?: readonly number[]) => string;
@@ -66,7 +80,11 @@ export class StatementTexts {
 		);
 		if (known !== undefined) {
 			// A template that was used twice will be used again. Dynamic texts never are.
-			if (known.name === '' && this.#prepared < hostLimits.cachedStatements) {
+			if (
+				known.name === '' &&
+				known.guards !== undefined &&
+				this.#prepared < hostLimits.cachedStatements
+			) {
 				known.name = `s${this.#prepared++}`;
 			}
 			return known;
@@ -81,11 +99,29 @@ export class StatementTexts {
 			declaredTypes,
 			parameterTypes: undefined,
 			revision: 0,
+			guards: declaredTypes.includes(0) ? this.#guardsOf(descriptionOf(strings, 'postgres')) : [],
 			isExact: isRaw !== true,
 			quotients: quotientsOf(text),
 		};
 		if (variants.length < VARIANTS_MAX) this.#byTemplate.set(strings, [...variants, statement]);
 		return statement;
+	}
+
+	/** The columns of the platform and of the catalogue never change their types. */
+	#guardsOf(description: Description): readonly PostgresStatement[] | undefined {
+		if (!description.isUnderstood) return undefined;
+		const guards = new Set<PostgresStatement>();
+		for (const { schema, name } of description.tables) {
+			if (name.startsWith('flotilla_') || name.startsWith('pg_')) continue;
+			const parts = schema === undefined ? [name] : [schema, name];
+			const text = `select * from ${parts.map((part) => `"${part.replaceAll('"', '""')}"`).join('.')}`;
+			if (!this.#guards.has(text)) {
+				if (this.#guards.size >= hostLimits.cachedStatements) return undefined;
+				this.#guards.set(text, { ...unprepared(text), name: `g${this.#guards.size}` });
+			}
+			guards.add(this.#guards.get(text) as PostgresStatement);
+		}
+		return [...guards];
 	}
 
 	/** A statement such as `commit`. Its text, of at most 63 bytes, is also its name. */

@@ -1,4 +1,4 @@
-// What the names of migration files say: their order, and which of them undo others.
+// The names of migration files give their order, and show which of them undo others.
 
 interface Named {
 	/** Without `.sql` and `.up.sql`. */

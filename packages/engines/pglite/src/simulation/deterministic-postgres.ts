@@ -13,7 +13,6 @@ import {
 	UNLIMITED,
 	unprepared,
 } from '@flotilla/postgres/protocol';
-import { FlotillaError } from 'flotilla';
 import type { DatabaseDeclaration, SqlResult, SqlStatement } from 'flotilla/engine';
 import { DatabaseError } from 'pg-protocol';
 import { loadExtensions } from '../extensions.ts';
@@ -233,10 +232,8 @@ export class DeterministicPostgres {
 				throw this.#crash;
 			}
 			const error = postgresError(this.#name, cause);
-			if (!isStale(error)) throw error;
-			// The client of a real server retries this, too.
-			this.#session.forgetStatements();
-			throw new FlotillaError('FLOTILLA_DATABASE_CONTENTION', error.message, { cause });
+			if (isStale(error)) this.#session.forgetStatements();
+			throw error;
 		}
 	}
 }

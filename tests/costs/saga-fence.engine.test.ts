@@ -88,11 +88,11 @@ test('a step reads one saga, although the table was small when the server made i
 	for (let count = 0; count < 10; count++) await step(`step ${count}`, claim);
 	await script(sagas(claims.length + 1, 5_000));
 	const rowsRead = await database.transaction(async (session) => {
-		// The name of the table in this statement makes the engine write the batch.
+		// The query of the table in this statement makes the engine write the batch.
 		const count = async () => {
 			const { rows } = await session.query(sql`
 				select seq_tup_read + idx_tup_fetch as n from pg_stat_xact_user_tables
-				where relid = cast('flotilla_sagas' as regclass)`);
+				where relid = cast('flotilla_sagas' as regclass) and not exists (select from flotilla_sagas where false)`);
 			return Number(rows[0]?.n);
 		};
 		const before = await count();

@@ -9,21 +9,23 @@ const { clock } = nodeHost();
 
 const databases = new NodeDatabases(clock, { next: Math.random } as RandomSource, assert.fail);
 
-/** The share of transactions that the engine reruns on purpose. */
-for (const rerunShare of [0, 0.5]) {
-	databaseSuite(
-		`SQLite with a share of ${rerunShare} run twice`,
-		async (): Promise<DatabaseUnderTest> => {
-			const directory = await mkdtemp(join(tmpdir(), 'flotilla-sqlite-'));
-			const database = await databases.open('test', { directory, rerunShare });
-			return {
-				database,
-				reopen: () => databases.open('test', { directory, rerunShare }),
-				async close() {
-					await database.close();
-					await rm(directory, { recursive: true });
-				},
-			};
-		},
-	);
+const variants = {
+	SQLite: {},
+	'SQLite with every second transaction run twice': { rerunShare: 0.5 },
+	'SQLite without group commit': { declaration: { groupCommit: false } },
+};
+
+for (const [name, options] of Object.entries(variants)) {
+	databaseSuite(name, async (): Promise<DatabaseUnderTest> => {
+		const directory = await mkdtemp(join(tmpdir(), 'flotilla-sqlite-'));
+		const database = await databases.open('test', { directory, ...options });
+		return {
+			database,
+			reopen: () => databases.open('test', { directory, ...options }),
+			async close() {
+				await database.close();
+				await rm(directory, { recursive: true });
+			},
+		};
+	});
 }

@@ -47,6 +47,7 @@ export {
 	adminContract,
 } from './admin/contract.ts';
 export { CredentialsAdmin } from './admin/credentials-contract.ts';
+export { GroupCommitAdmin } from './admin/group-commit-contract.ts';
 export { type AdminEndpoint, type LocalPort, localEndpoints } from './admin/http-route.ts';
 export { type LeaseStatus, LeasesAdmin } from './admin/lease-contract.ts';
 export { type OperationDescription, OperationsAdmin } from './admin/operations-contract.ts';

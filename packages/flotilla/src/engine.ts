@@ -81,6 +81,7 @@ export type {
 	ReplicaRead,
 	ScriptSession,
 	ServerCapacity,
+	SharingObstacle,
 	SqlArray,
 	SqlInteger,
 	SqlJson,

@@ -18,6 +18,7 @@ import { connectionError, isUnknownTransaction, onStandby } from './postgres-err
 import { READ_ONLY, WRITABLE_CHECK } from './read-only.ts';
 import { resultOf } from './result.ts';
 import { requiringRun, selectRun } from './server-run.ts';
+import { SESSION_RESET } from './session-reset.ts';
 import {
 	applying,
 	migrationSettingsOf,
@@ -105,6 +106,9 @@ export class PostgresConnection implements ServerConnection {
 	#locked: unknown;
 	#settingsBeforeLock = '{}';
 	#heartbeat: NodeJS.Timeout | undefined;
+	#mayLeaveState: ((statement: SqlStatement) => boolean) | undefined;
+	/** Whether a statement of the open transaction may have left state in the session. */
+	#needsReset = false;
 
 	/**
 	 * Opens a connection. Rejects with `FLOTILLA_DATABASE_UNAVAILABLE`; its cause is the error of the
@@ -227,6 +231,10 @@ export class PostgresConnection implements ServerConnection {
 		this.#onLost = listener;
 	}
 
+	resetAfter(mayLeaveState: (statement: SqlStatement) => boolean): void {
+		this.#mayLeaveState = mayLeaveState;
+	}
+
 	/** Without `start` and outside of a transaction, the statement is a snapshot. */
 	execute(statement: SqlStatement, start?: TransactionStart): Promise<SqlResult> {
 		const { values, savepoint } = statement;
@@ -237,6 +245,8 @@ export class PostgresConnection implements ServerConnection {
 		const role = savepoint?.action === 'rollback' ? 'recover' : 'inner';
 		const step = new Step(this.#options.texts.of(statement), role, values.map(toParameter));
 		const result = () => resultOf(step, statement);
+		// A migration restores its session itself.
+		if (this.#locked === undefined && this.#mayLeaveState?.(statement)) this.#needsReset = true;
 		if (start === undefined && this.#isInTransaction) return this.#pipeline.request([step], result);
 		const steps = this.#begin(start ?? SNAPSHOT);
 		steps.push(step);
@@ -244,7 +254,18 @@ export class PostgresConnection implements ServerConnection {
 			steps.push(this.#control('commit', 'end'));
 			this.#isInTransaction = false;
 		}
-		return this.#pipeline.request(steps, result);
+		return this.#followedByReset(this.#pipeline.request(steps, result));
+	}
+
+	/** Resets the session behind a request that ends its transaction, if that is needed. */
+	#followedByReset<T>(request: Promise<T>): Promise<T> {
+		if (!this.#needsReset || this.#isInTransaction) return request;
+		this.#needsReset = false;
+		const own = this.isPooled ? [] : [applying(this.#settings, false)];
+		const texts = [BEGIN_ON_STANDBY, ...SESSION_RESET, ...own];
+		const steps = texts.map((text) => new Step(unprepared(text), 'inner'));
+		this.#send([...steps, this.#control('commit', 'end')]).catch(() => this.close());
+		return request;
 	}
 
 	takeTurn(start: TransactionStart): Promise<void> {
@@ -380,7 +401,7 @@ export class PostgresConnection implements ServerConnection {
 		this.#locked = undefined;
 		clearInterval(this.#heartbeat);
 		this.#pipeline.isPatient = false;
-		return this.#send([step]);
+		return this.#followedByReset(this.#send([step]));
 	}
 
 	async decide(id: string, outcome: 'commit' | 'abort'): Promise<void> {

@@ -50,6 +50,7 @@ export async function openEmbedded(
 	return ServerDatabase.open({
 		name,
 		dialect: 'postgres',
+		declaration,
 		connect,
 		connectionsMax: 1,
 		isAlone: true,

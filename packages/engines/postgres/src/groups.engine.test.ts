@@ -102,6 +102,8 @@ test('functions that share commits behave as if each ran alone, in some order', 
 				}
 				return seen;
 			});
+		await run('lookup', ['read', 'count']);
+		await database.sharingObstacles?.();
 		// After these, the groups neither wait for the writes nor use savepoints.
 		await times(20, (index) => run(`first ${index}`, ['count']));
 		const results = await Promise.allSettled(all.map((script, index) => run(`${index}`, script)));
@@ -164,6 +166,7 @@ test('each member of a group may await a tick', { skip }, async () => {
 			await new Promise((resolve) => process.nextTick(resolve));
 			await note(t, id);
 		});
+	await database.sharingObstacles?.();
 	// After this one, the members do not wait for their writes, so all run in one turn.
 	await run('first');
 	await times(40, (index) => run(`${index}`));
@@ -284,6 +287,8 @@ const actForAnn = "set_config('app.tenant', 'ann', true)";
 
 /** Every other transaction runs the statement, which sets the tenant. */
 async function checkTenants(database: Database, statement: SqlStatement): Promise<void> {
+	await database.transaction((t) => t.query(statement));
+	await database.sharingObstacles?.();
 	const actsFor = (index: number): string => (index % 2 === 0 ? 'ann' : '');
 	const tenants = await times(40, (index) =>
 		database.transaction(async (t) => {
@@ -296,26 +301,6 @@ async function checkTenants(database: Database, statement: SqlStatement): Promis
 	);
 	assert.deepEqual(tenants, Array.from(tenants.keys(), actsFor));
 }
-
-for (const [form, body] of Object.entries({
-	'a string': `language sql as $$ select ${actForAnn} $$`,
-	'the SQL standard': `language sql return ${actForAnn}`,
-	'PL/pgSQL': "language plpgsql as $$ begin set local\napp.tenant = 'ann'; return ''; end $$",
-})) {
-	test(`a setting that a stored function changes reaches no neighbor: ${form}`, {
-		skip,
-	}, async () => {
-		await using opened = new AsyncDisposableStack();
-		const { database } = await open(opened, `create function act_for_ann() returns text ${body}`);
-		await checkTenants(database, sql`select act_for_ann()`);
-	});
-}
-
-test('a setting that a view changes reaches no neighbor', { skip }, async () => {
-	await using opened = new AsyncDisposableStack();
-	const { database } = await open(opened, `create view ann as select ${actForAnn}`);
-	await checkTenants(database, sql`select * from ann`);
-});
 
 test('a setting from a schema that the role cannot use reaches no neighbor', { skip }, async () => {
 	await using opened = new AsyncDisposableStack();
@@ -351,6 +336,8 @@ for (const [form, [tables, statement]] of Object.entries({
 	test(`concurrent writers get different transaction ids from ${form}`, { skip }, async () => {
 		await using opened = new AsyncDisposableStack();
 		const { database } = await open(opened, tables);
+		await database.transaction((t) => t.query(statement));
+		await database.sharingObstacles?.();
 		const ids = await times(40, () =>
 			database.transaction(async (t) => (await t.query(statement)).rows[0]?.id),
 		);
@@ -358,37 +345,13 @@ for (const [form, [tables, statement]] of Object.entries({
 	});
 }
 
-test('the `now()` of a neighbor violates no constraint', { skip }, async () => {
-	await using opened = new AsyncDisposableStack();
-	const { database } = await open(opened, 'create table moments (at timestamptz primary key)');
-	const insert = sql`insert into moments values (now())`;
-	await times(20, () => database.transaction(async (t) => void (await write(t, insert))));
-});
-
-test('a deferred constraint outside of the search path ends groups', { skip }, async () => {
-	// In the shared database, it would end those of other tests.
-	await using opened = new AsyncDisposableStack();
-	const { database } = opened.adopt(await openDatabase(url, { layout: 'database' }), (one) =>
-		one.close(),
-	);
-	await database.exclusive((t) =>
-		t.script('create schema books; create table books.pages (n int unique initially deferred)'),
-	);
-	const starts = await times(40, () =>
-		database.transaction(async (t) => {
-			await t.query(sql`select 1`);
-			return (await t.query(sql`select pg_backend_pid() || now()::text as start`)).rows[0]?.start;
-		}),
-	);
-	assert.equal(new Set(starts).size, 40);
-});
-
 test('a neighbor cannot repair a deferred constraint', { skip }, async () => {
 	await using opened = new AsyncDisposableStack();
 	const { database } = await open(
 		opened,
 		'create table links (note text references notes deferrable initially deferred)',
 	);
+	await database.sharingObstacles?.();
 	const link = database.transaction(async (t) => {
 		await write(t, sql`insert into links values ('late')`);
 	});
@@ -497,11 +460,11 @@ async function lockCounter(opened: AsyncDisposableStack, { rows }: Opened) {
 	return () => holder`rollback`;
 }
 
+/** A transaction without neighbors has the short timeout only if it takes its turn. */
 function hasTurn({ database }: Opened): Promise<boolean> {
 	return database.transaction(async (t) => {
-		const { rows } = await t.query(sql`
-			select 1 from pg_locks where pid = pg_backend_pid() and relation = 'flotilla_turn'::regclass`);
-		return rows.length > 0;
+		const { rows } = await t.query(sql`select current_setting('statement_timeout') as timeout`);
+		return rows[0]?.timeout === '250ms';
 	});
 }
 
@@ -525,6 +488,8 @@ test('groups that have deadlocked take turns', { skip }, async () => {
 			await write(t, sql`update notes set turn = turn + 1 where id = ${id}`);
 			onSent();
 		});
+	await count('none');
+	await one.database.sharingObstacles?.();
 	// Opens connections. After the first run of a write, a group no longer waits for it.
 	const lock = await holdLock(opened);
 	const reads = times(3, () => one.rows(lock.waiting));

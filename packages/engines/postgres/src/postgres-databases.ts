@@ -143,7 +143,7 @@ export class PostgresDatabases implements Databases {
 	#clientOptions(
 		servers: Servers,
 		connection: ServiceConnection,
-		{ rerunShare = 0, among = 1, limits = defaultLimits }: OpenDatabaseOptions,
+		{ declaration, rerunShare = 0, among = 1, limits = defaultLimits }: OpenDatabaseOptions,
 	): ServerDatabaseOptions {
 		const { name } = connection;
 		const { replicaUrl, listenUrl } = this.#options;
@@ -161,6 +161,7 @@ export class PostgresDatabases implements Databases {
 		return {
 			name,
 			dialect: 'postgres',
+			declaration,
 			connect: () => connectTo(servers, primary),
 			openSession: () => openSession(servers, connection),
 			connectionsMax,

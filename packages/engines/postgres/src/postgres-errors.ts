@@ -22,8 +22,6 @@ const constraintKinds: Readonly<Record<string, string>> = {
 	'23514': 'check',
 };
 
-const TIME = /\d{4}-\d\d-\d\d \d\d:\d\d/;
-
 /** SQLSTATE: a lock was not free within `lock_timeout`. */
 const LOCKED = '55P03';
 const QUERY_CANCELED = '57014';
@@ -186,6 +184,5 @@ function constraintDetails(error: ServerError): Readonly<Record<string, unknown>
 		kind: constraintKinds[error.code] ?? 'other',
 		...(subject !== undefined && { constraint: subject }),
 		...(table !== undefined && { table }),
-		...(error.code !== '23502' && TIME.test(error.detail ?? '') && { involvesTime: true }),
 	};
 }

@@ -12,9 +12,12 @@ const server = process.env.FLOTILLA_POSTGRES_URL;
 if (server === undefined) {
 	test('PostgreSQL as a database', { skip: 'FLOTILLA_POSTGRES_URL is not set' }, () => {});
 } else {
-	for (const layout of ['database', 'schema'] as const) {
-		databaseSuite(`PostgreSQL with a ${layout} for each service`, () => open(server, { layout }));
-	}
+	databaseSuite('PostgreSQL with a database for each service', () =>
+		open(server, { layout: 'database' }),
+	);
+	databaseSuite('PostgreSQL with a schema for each service, without group commit', () =>
+		open(server, { layout: 'schema', groupCommit: false }),
+	);
 	databaseSuite('PostgreSQL with every second transaction run twice', () =>
 		open(server, { layout: 'schema', rerunShare: 0.5 }),
 	);
@@ -120,6 +123,9 @@ function ownScenarios(url: string): void {
 			const subject = await open(proxy.url, { layout: 'schema' });
 			const { database } = subject;
 			await makeCounter(database);
+			// The fault must not hit a lookup in the catalogue.
+			await assert.rejects(database.transaction((t) => increment(t).then(() => assert.fail())));
+			await database.sharingObstacles?.();
 			proxy.breakAt('commit', arrives ? 'deliver and cut' : 'cut');
 			const outcome = database.transaction(increment);
 			await assert.rejects(outcome, { code: 'FLOTILLA_COMMIT_UNKNOWN', effect: 'unknown' });
@@ -344,9 +350,11 @@ function ownScenarios(url: string): void {
 				await t.query({ strings: [`select ${index}`], values: [] });
 				await t.query(sql`select 1 as one`);
 			}
-			return t.query(sql`select count(*) as n from pg_prepared_statements`);
+			return t.query(
+				sql`select statement from pg_prepared_statements where statement ~ '^select [0-9]'`,
+			);
 		});
-		assert.ok((rows[0]?.n as number) < 5);
+		assert.deepEqual(rows, [{ statement: 'select 1 as one' }]);
 		await subject.close();
 	});
 

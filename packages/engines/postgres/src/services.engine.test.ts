@@ -11,7 +11,18 @@ const server = process.env.FLOTILLA_POSTGRES_URL;
 
 if (server === undefined) {
 	test('services on PostgreSQL', { skip: 'FLOTILLA_POSTGRES_URL is not set' }, () => {});
-} else serviceSuite('PostgreSQL', () => open(server));
+} else {
+	serviceSuite('PostgreSQL', () => open(server));
+	if (process.env.FLOTILLA_FULL)
+		serviceSuite('PostgreSQL without group commit', async () => {
+			const engine = await open(server);
+			const { databases } = engine;
+			const openWith = databases.open.bind(databases);
+			databases.open = (name, options) =>
+				openWith(name, { ...options, declaration: { ...options.declaration, groupCommit: false } });
+			return engine;
+		});
+}
 
 /** Uses schemas, because they are faster to create than databases. */
 async function open(url: string): Promise<EngineUnderTest> {

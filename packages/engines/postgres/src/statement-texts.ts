@@ -4,9 +4,9 @@ import {
 	hostLimits,
 	rejectReservedVerb,
 	type SqlStatement,
+	textOf,
 } from 'flotilla/engine';
 import { declaredType } from './encoding.ts';
-import { quotientsOf } from './quotients.ts';
 
 /** A statement in PostgreSQL's notation. */
 export interface PostgresStatement {
@@ -89,9 +89,9 @@ export class StatementTexts {
 			}
 			return known;
 		}
-		// The space separates the number of the parameter from a following digit.
-		const text = strings.reduce((before, part, index) => `${before}$${index} ${part}`);
-		rejectReservedVerb(text);
+		const text = textOf(strings, 'postgres');
+		const description = descriptionOf(strings, 'postgres');
+		rejectReservedVerb(strings, 'postgres');
 		const declaredTypes = values.map((value) => declaredType(value, isRaw));
 		const statement = {
 			text: this.adapt(text, declaredTypes),
@@ -99,9 +99,9 @@ export class StatementTexts {
 			declaredTypes,
 			parameterTypes: undefined,
 			revision: 0,
-			guards: declaredTypes.includes(0) ? this.#guardsOf(descriptionOf(strings, 'postgres')) : [],
+			guards: declaredTypes.includes(0) ? this.#guardsOf(description) : [],
 			isExact: isRaw !== true,
-			quotients: quotientsOf(text),
+			quotients: description.isUnderstood ? description.quotients : NO_QUOTIENTS,
 		};
 		if (variants.length < VARIANTS_MAX) this.#byTemplate.set(strings, [...variants, statement]);
 		return statement;

@@ -15,14 +15,20 @@ export async function open(
 	options: Omit<PostgresOptions, 'url'> & {
 		readonly layout: PostgresLayout;
 		readonly rerunShare?: number;
+		readonly groupCommit?: boolean;
 		readonly limits?: Partial<Limits>;
 	},
 ): Promise<DatabaseUnderTest> {
 	const name = freshName();
-	const { rerunShare = 0, limits, ...own } = options;
+	const { rerunShare = 0, groupCommit = true, limits, ...own } = options;
 	const databases = postgres({ url, ...own });
 	const reopen = () =>
-		databases.open(name, { directory: '', rerunShare, limits: resolveLimits(limits) });
+		databases.open(name, {
+			directory: '',
+			declaration: { groupCommit },
+			rerunShare,
+			limits: resolveLimits(limits),
+		});
 	const database = await reopen();
 	return {
 		database,

@@ -45,11 +45,12 @@ class WriterSession implements SqlSession, Nesting {
 export class Handles {
 	readonly #dialect: Dialect;
 	readonly #limits: Limits;
-	readonly #statements = new RawStatements();
+	readonly #statements: RawStatements;
 
 	constructor(dialect: Dialect, limits: Limits) {
 		this.#dialect = dialect;
 		this.#limits = limits;
+		this.#statements = new RawStatements(dialect);
 	}
 
 	reader(given: SqlSession): Reader {

@@ -126,7 +126,7 @@ function rejectInvalid(database: Database, step: Step): void {
 	if (problem !== undefined) {
 		throw new FlotillaError('FLOTILLA_MIGRATION_NOT_PORTABLE', `${subject}: ${problem}.`);
 	}
-	const statement = transactionStatement(sql);
+	const statement = transactionStatement(sql, step.dialect);
 	if (statement !== undefined) {
 		const message = `${subject} was rejected: '${statement}' would end the transaction it runs in.`;
 		throw new FlotillaError('FLOTILLA_MIGRATION_FAILED', message);

@@ -110,10 +110,10 @@ test('a statement that would end the transaction is found, wherever it hides', (
 		['/* x */ rollback to a', 'rollback'],
 		['select 1; end; select 2', 'end'],
 		['begin immediate', 'begin'],
-		['start   transaction', 'start   transaction'],
+		['start   transaction', 'start transaction'],
 		['savepoint a', 'savepoint'],
 	] as const) {
-		assert.equal(transactionStatement(sql), found, sql);
+		assert.equal(transactionStatement(sql, 'postgres'), found, sql);
 	}
 });
 
@@ -127,6 +127,6 @@ test('words in texts, comments, blocks and bodies of functions do not count as o
 		'create function f() returns void as $body$ begin; commit; $body$ language sql',
 		'create table commits (begin_ms bigint, end_ms bigint)',
 	]) {
-		assert.equal(transactionStatement(sql), undefined, sql);
+		assert.equal(transactionStatement(sql, 'postgres'), undefined, sql);
 	}
 });

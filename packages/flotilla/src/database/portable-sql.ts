@@ -1,203 +1,211 @@
-interface Rule {
-	readonly pattern: RegExp;
-	/** A part of a pattern that is slow to compile. Most scripts lack it. */
-	readonly required?: RegExp;
-	readonly instead: string;
+import type { Dialect } from '../host/database.ts';
+import { codeOf, type Token } from '../sql/lexer.ts';
+import { type Replacement, replaced, splitScript } from '../sql/script.ts';
+import { afterPhrase, isSyntax } from '../sql/tokens.ts';
+
+/** The tokens of a script, with its text. */
+interface Script {
+	readonly text: string;
+	readonly tokens: readonly Token[];
 }
 
-/**
- * Makes a rule for a word in the place of a type: after a column name, or in a cast. As names, many
- * are fine.
- */
-function type(words: string, instead: string): Rule {
-	const afterName = `(?<=(?<![\\w$])(?!(?:${notNames})\\b)[a-z_]\\w*\\s+)`;
-	return {
-		pattern: new RegExp(
-			`${afterName}\\b(?:${words})\\b(?!\\s*[.=])|::\\s*(?:${words})\\b|\\bas\\s+(?:${words})\\s*\\)`,
-			'i',
-		),
-		required: new RegExp(`\\b(?:${words})\\b`, 'i'),
-		instead,
-	};
+/** Returns the index after something that begins at a token; -1 if it does not stand there. */
+type Matcher = (script: Script, at: number) => number;
+
+function phrase(words: string): Matcher {
+	return ({ tokens }, at) => afterPhrase(tokens, at, words);
+}
+
+/** Whether a phrase of so many tokens stands directly before a token. */
+function follows(tokens: readonly Token[], at: number, words: string, length = 1): boolean {
+	return afterPhrase(tokens, at - length, words) === at;
 }
 
 /** Words that cannot be column names. */
-const notNames =
+const NOT_NAMES =
 	'add|all|and|as|asc|between|by|case|check|column|columns|desc|distinct|drop|else|exists|from|group|' +
 	'having|if|in|index|into|is|join|key|like|limit|not|null|on|or|order|references|rename|returning|' +
 	'select|set|table|temp|temporary|then|to|union|unique|update|using|values|view|when|where';
 
-/** Makes a rule for the name of a new column. */
-function column(name: string, flags: string, instead: string): Rule {
-	const types = 'text|bigint|double|boolean|jsonb|bytea';
-	const before = '(?<=(?:^|[(,]|\\b(?:add|column|ADD|COLUMN)\\s)\\s*)';
-	const after = `(?=\\s+(?:${types}|${types.toUpperCase()})\\b)`;
-	return { pattern: new RegExp(`${before}(?:${name})${after}`, flags), instead };
+/** Matches a word in the place of a type: after a column name, or in a cast. As names, many are fine. */
+function type(words: string): Matcher {
+	return ({ tokens }, at) => {
+		const end = afterPhrase(tokens, at, words);
+		if (end === -1 || isSyntax(tokens[end], 'precision')) return -1;
+		const isCast =
+			follows(tokens, at, '::') || (follows(tokens, at, 'as') && isSyntax(tokens[end], ')'));
+		const isAfterName = follows(tokens, at, '_') && !follows(tokens, at, NOT_NAMES);
+		return isCast || (isAfterName && afterPhrase(tokens, end, '.|=') === -1) ? end : -1;
+	};
+}
+
+const SERIAL = 'serial|serial2|serial4|serial8';
+
+/** SQLite would leave the column empty, so it also counts after unusual names, such as `key`. */
+const serialColumn: Matcher = ({ tokens }, at) =>
+	afterPhrase(tokens, at, SERIAL) !== -1 &&
+	follows(tokens, at, '(|,|add|column|exists _', 2) &&
+	!follows(tokens, at, 'select|distinct|not|case|column')
+		? at + 1
+		: -1;
+
+/** Matches the name of a new column, as it is written. */
+function column(isWrong: (written: string) => boolean): Matcher {
+	return ({ text, tokens }, at) => {
+		const { kind, start, end } = tokens[at] as Token;
+		const isColumn =
+			kind === 'word' &&
+			afterPhrase(tokens, at + 1, 'text|bigint|double|boolean|jsonb|bytea') !== -1 &&
+			(at === 0 || follows(tokens, at, '(|,|add|column'));
+		return isColumn && isWrong(text.slice(start, end)) ? at + 1 : -1;
+	};
 }
 
 /** Names that SQLite accepts and PostgreSQL reserves. */
-const reservedNames =
+const RESERVED_NAMES =
 	'analyze|any|array|asc|authorization|binary|both|cross|desc|do|end|fetch|for|full|grant|inner|' +
 	'leading|left|like|natural|offset|only|outer|overlaps|right|similar|some|trailing|user|window|with';
 
-const numberedKey =
+const reservedTable: Matcher = ({ tokens }, at) =>
+	follows(tokens, at, 'create table', 2) || follows(tokens, at, 'create table if not exists', 5)
+		? afterPhrase(tokens, at, RESERVED_NAMES)
+		: -1;
+
+const numberAsBoolean: Matcher = ({ tokens }, at) => {
+	if (!isSyntax(tokens[at], 'boolean')) return -1;
+	for (let next = at; next < tokens.length && afterPhrase(tokens, next, ',|;|)') === -1; next++) {
+		const end = afterPhrase(tokens, next, 'default (? 0|1');
+		if (end !== -1) return end;
+	}
+	return -1;
+};
+
+/** SQLite's functions of a time such as `'now'`. As names of columns they are fine. */
+const timeFunction: Matcher = ({ tokens }, at) => {
+	const end = afterPhrase(tokens, at, 'date|time|datetime|julianday|strftime (');
+	return tokens[end]?.kind === 'string' ? end : -1;
+};
+
+const backtick: Matcher = ({ tokens }, at) =>
+	tokens[at]?.kind === 'operator' && tokens[at].value.includes('`') ? at + 1 : -1;
+
+const NUMBERED_KEY =
 	'`id bigint generated by default as identity primary key` in a migration, or a key of type text';
 
-/**
- * SQL that one of the two dialects lacks or interprets differently, and the portable replacement.
- */
-const rules: readonly Rule[] = [
-	{
-		pattern:
-			/\b(?:big|small)serial\b|\bautoincrement\b|\bgenerated\s+(?:always|by\s+default)\s+as\s+identity\b/i,
-		instead: numberedKey,
-	},
-	type('serial[248]?', numberedKey),
-	// SQLite would leave the column empty, so it also counts after unusual names, such as `key`.
-	{
-		pattern:
-			/(?<=(?:[(,]|\b(?:add|column|exists)\s)\s*(?!(?:select|distinct|not|case|column)\s)[\w$\u0080-\uffff]+\s+)serial[248]?\b/i,
-		required: /serial/i,
-		instead: numberedKey,
-	},
-	type('int|integer|smallint|int2|int4|int8|tinyint|mediumint', '`bigint`'),
-	type('blob', '`bytea`'),
-	type('real|float|float4|float8|double(?!\\s+precision)', '`double precision`'),
-	type('json', '`jsonb`'),
-	type('varchar|char|character|nvarchar|clob|citext', '`text`'),
-	type('bool', '`boolean`'),
-	type('timestamp|timestamptz|datetime|date|time|interval', '`bigint` milliseconds'),
-	type('numeric|decimal|money', '`bigint` of the smallest unit'),
-	type('uuid', '`text`'),
-	column(reservedNames, 'i', 'another name, or double quotes: PostgreSQL reserves it'),
-	{
-		pattern: new RegExp(
-			`(?<=\\bcreate\\s+table\\s+(?:if\\s+not\\s+exists\\s+)?)(?:${reservedNames})\\b`,
-			'i',
-		),
-		instead: 'another name, or double quotes: PostgreSQL reserves it',
-	},
+/** SQL that one of the two dialects lacks or interprets differently, after its portable replacement. */
+const rules: readonly (readonly [instead: string, ...Matcher[]])[] = [
+	[
+		NUMBERED_KEY,
+		phrase('bigserial|smallserial|autoincrement'),
+		phrase('generated always|by default? as identity'),
+		type(SERIAL),
+		serialColumn,
+	],
+	['`bigint`', type('int|integer|smallint|int2|int4|int8|tinyint|mediumint')],
+	['`bytea`', type('blob')],
+	['`double precision`', type('real|float|float4|float8|double')],
+	['`jsonb`', type('json')],
+	['`text`', type('varchar|char|character|nvarchar|clob|citext')],
+	['`boolean`', type('bool')],
+	['`bigint` milliseconds', type('timestamp|timestamptz|datetime|date|time|interval')],
+	['`bigint` of the smallest unit', type('numeric|decimal|money')],
+	['`text`', type('uuid')],
+	[
+		'another name, or double quotes: PostgreSQL reserves it',
+		column((name) => RESERVED_NAMES.split('|').includes(name.toLowerCase())),
+		reservedTable,
+	],
 	// PostgreSQL would return `roomid`, which no property of a schema matches.
-	column('[a-z]\\w*[A-Z]\\w*', '', 'snake_case: `room_id` becomes `roomId` in a row'),
-	{
-		pattern: /\bboolean\b[^,;)]*\bdefault\s+\(?\s*[01]\b/i,
-		instead: '`true` or `false`',
-	},
-	{
-		pattern:
-			/\bnow\s*\(|\bcurrent_(?:timestamp|date|time)\b|\bunixepoch\s*\(|\b(?:date|time|datetime|julianday|strftime)\s*\(\s*'|\bgen_random_uuid\s*\(|\brandom(?:blob)?\s*\(/i,
-		instead: 'a parameter of the statement that writes the row',
-	},
-	{ pattern: /\binsert\s+or\b|\breplace\s+into\b/i, instead: '`insert ... on conflict`' },
-	{ pattern: /\bwithout\s+rowid\b|\)\s*strict\b/i, instead: 'a plain table' },
-	{ pattern: /\bilike\b|\bglob\b/i, instead: '`lower(a) like lower(b)`' },
-	{ pattern: /\bifnull\s*\(/i, instead: '`coalesce`' },
-	{
-		pattern:
-			/\bcreate\s+(?:or\s+replace\s+)?(?:temp\s+|temporary\s+)?(?:trigger|function|procedure|virtual|type|domain|sequence|extension|schema|materialized)\b/i,
-		instead: 'a table, an index or a view, or give the SQL for each dialect',
-	},
-	{
-		pattern: /\bpragma\b|\bvacuum\b/i,
-		instead: 'nothing: it cannot run in a transaction of both',
-	},
-	{ pattern: /\bconcurrently\b/i, instead: 'it for an index, with `transaction: false`' },
-	{ pattern: /`/, instead: 'double quotes' },
+	['snake_case: `room_id` becomes `roomId` in a row', column((name) => /^[a-z].*[A-Z]/.test(name))],
+	['`true` or `false`', numberAsBoolean],
+	[
+		'a parameter of the statement that writes the row',
+		phrase('now|unixepoch|gen_random_uuid|random|randomblob ('),
+		phrase('current_timestamp|current_date|current_time'),
+		timeFunction,
+	],
+	['`insert ... on conflict`', phrase('insert or'), phrase('replace into')],
+	['a plain table', phrase('without rowid'), phrase(') strict')],
+	['`lower(a) like lower(b)`', phrase('ilike|glob')],
+	['`coalesce`', phrase('ifnull (')],
+	[
+		'a table, an index or a view, or give the SQL for each dialect',
+		phrase(
+			'create or? replace? temp|temporary? trigger|function|procedure|virtual|type|domain|sequence|extension|schema|materialized',
+		),
+	],
+	['nothing: it cannot run in a transaction of both', phrase('pragma|vacuum')],
+	['it for an index, with `transaction: false`', phrase('concurrently')],
+	['double quotes', backtick],
 ];
 
 /**
- * Finds SQL in a migration that one of the dialects would reject or interpret differently, and
- * describes it; `undefined` if there is none. Matches patterns instead of parsing SQL, so an engine
- * may still reject the rest.
+ * Finds SQL in a migration that one of the dialects would reject or interpret differently, and describes it; `undefined` if
+ * there is none. It knows the common differences, so an engine may still reject the rest.
  */
-export function portabilityProblem(sql: string): string | undefined {
-	const code = withoutTextsAndComments(sql);
-	for (const { pattern, required, instead } of rules) {
-		if (required?.test(code) === false) continue;
-		const found = pattern.exec(code);
-		if (found !== null) return `'${found[0].trim()}' is not portable: use ${instead}`;
+export function portabilityProblem(text: string): string | undefined {
+	const script = { text, tokens: codeOf(text, 'postgres') };
+	for (const [instead, ...matchers] of rules) {
+		const [found] = matchers.flatMap((matcher) => placesOf(script, matcher));
+		if (found !== undefined)
+			return `'${text.slice(found.start, found.end)}' is not portable: use ${instead}`;
 	}
 	return undefined;
+}
+
+function placesOf(script: Script, matcher: Matcher): Omit<Replacement, 'text'>[] {
+	const { tokens } = script;
+	const places = [];
+	for (let at = 0; at < tokens.length; at++) {
+		const next = matcher(script, at);
+		if (next !== -1)
+			places.push({ start: (tokens[at] as Token).start, end: (tokens[next - 1] as Token).end });
+	}
+	return places;
+}
+
+function replacing(text: string, matcher: Matcher, replacement: string): string {
+	const places = placesOf({ text, tokens: codeOf(text, 'postgres') }, matcher);
+	return replaced(
+		text,
+		places.map((place) => ({ ...place, text: replacement })),
+	);
 }
 
 /** The portable way to number rows, in both orders of its words. */
-const IDENTITY = 'generated\\s+(?:always|by\\s+default)\\s+as\\s+identity(?:\\s+not\\s+null)?';
-const IDENTITY_KEY = new RegExp(
-	`\\bbigint(?:\\s+not\\s+null)?\\s+(?:${IDENTITY}\\s+primary\\s+key|primary\\s+key\\s+${IDENTITY})\\b`,
-);
+const IDENTITY = 'generated always|by default? as identity not? null?';
+
+const identityKey: Matcher = ({ tokens }, at) => {
+	const next = afterPhrase(tokens, at, 'bigint not? null?');
+	if (next === -1) return next;
+	return Math.max(
+		afterPhrase(tokens, next, `${IDENTITY} primary key`),
+		afterPhrase(tokens, next, `primary key ${IDENTITY}`),
+	);
+};
 
 /** Replaces the type and the constraints of each primary key that numbers its rows. */
 export function withIdentityKeysAs(sql: string, replacement: string): string {
-	return replaceInCode(sql, IDENTITY_KEY, () => replacement);
-}
-
-/**
- * Returns the first words of a statement that would end the surrounding transaction, if there is
- * one.
- */
-export function transactionStatement(sql: string): string | undefined {
-	const code = withoutTextsAndComments(sql);
-	const hasBlocks = /\btrigger\b|\bbegin\s+atomic\b/i.test(code);
-	for (const statement of code.split(';')) {
-		const [found] =
-			/^\s*(?:begin|start\s+transaction|commit|end|rollback|abort|savepoint|release|prepare\s+transaction)\b/i.exec(
-				statement,
-			) ?? [];
-		const words = found?.trim().toLowerCase();
-		// The body of a trigger is a block of statements, which also ends with this word.
-		if (words !== undefined && !(hasBlocks && words === 'end')) return words;
-	}
-	return undefined;
-}
-
-/** PostgreSQL nests block comments. This follows two levels. */
-const BLOCK_COMMENT = /\/\*(?:(?!\/\*|\*\/)[\s\S]|\/\*[\s\S]*?\*\/)*\*\/|\/\*[\s\S]*?\*\//;
-
-/** A string with escapes, `E'it\'s'`, without its prefix. */
-const ESCAPE_STRING = /(?<=(?<![\w$])[Ee])'(?:[^'\\]|''|\\[\s\S])*'/;
-
-/** Strings, quoted names and comments. */
-const NO_CODE = new RegExp(
-	[ESCAPE_STRING, /'(?:[^']|'')*'|"(?:[^"]|"")*"|--[^\n\r]*/, BLOCK_COMMENT, /(\$\w*\$)[\s\S]*?\1/]
-		.map(({ source }) => source)
-		.join('|'),
-	'g',
-);
-
-/** Replaces each character of strings, quoted names and comments by `_`, so that positions stay. */
-export function masked(sql: string): string {
-	return sql.replaceAll(NO_CODE, (found) => '_'.repeat(found.length));
-}
-
-/** Replaces strings by `''` and quoted names by `quoted_name`, and removes comments. */
-function withoutTextsAndComments(sql: string): string {
-	return sql.replaceAll(NO_CODE, (found) =>
-		found.startsWith("'") || found.startsWith('$')
-			? "''"
-			: found.startsWith('"')
-				? 'quoted_name'
-				: ' ',
-	);
-}
-
-export function withoutComments(sql: string): string {
-	return sql.replaceAll(NO_CODE, (found) => (/^[-/]/.test(found) ? ' ' : found));
-}
-
-/** Replaces each match of a pattern that begins outside of strings, quoted names and comments. Ignores case. */
-function replaceInCode(
-	sql: string,
-	{ source }: RegExp,
-	replace: (found: string) => string,
-): string {
-	if (!new RegExp(source, 'i').test(sql)) return sql;
-	return sql.replaceAll(
-		new RegExp(`${NO_CODE.source}|(${source})`, 'gi'),
-		(found, _tag, code: string | undefined) => (code === undefined ? found : replace(code)),
-	);
+	return replacing(sql, identityKey, replacement);
 }
 
 /** Turns `create index concurrently` and `drop index concurrently` into their forms for a transaction. */
 export function withoutConcurrently(sql: string): string {
-	return replaceInCode(sql, /\bindex\s+concurrently\b/, (words) => words.slice(0, 'index'.length));
+	return replacing(sql, phrase('index concurrently'), 'index');
+}
+
+/** Returns the first words of a statement that would end the surrounding transaction, if there is one. */
+export function transactionStatement(sql: string, dialect: Dialect): string | undefined {
+	for (const { tokens } of splitScript(sql, dialect)) {
+		const end = Math.max(
+			afterPhrase(tokens, 0, 'begin|commit|end|rollback|abort|savepoint|release'),
+			afterPhrase(tokens, 0, 'start|prepare transaction'),
+		);
+		if (end !== -1)
+			return tokens
+				.slice(0, end)
+				.map(({ value }) => value)
+				.join(' ');
+	}
+	return undefined;
 }

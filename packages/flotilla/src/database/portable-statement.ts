@@ -1,6 +1,16 @@
 import { textProblem } from '../contract/json-value.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
-import type { SqlArray, SqlInteger, SqlJson, SqlStatement, SqlValue } from '../host/database.ts';
+import type {
+	Dialect,
+	SqlArray,
+	SqlInteger,
+	SqlJson,
+	SqlStatement,
+	SqlValue,
+} from '../host/database.ts';
+import { descriptionOf, textOf } from '../sql/describe.ts';
+import { codeOf, type Token } from '../sql/lexer.ts';
+import { afterPhrase, hasPhrase, indexOfPhrase, isSyntax, nameOf } from '../sql/tokens.ts';
 import { isSqlArray } from './postgres-parameters.ts';
 
 /**
@@ -23,36 +33,28 @@ export function rejectUnportableValues(statement: SqlStatement): void {
 /**
  * Rejects statements that would end their transaction or change the connection.
  *
- * @returns The first word of the statement, in lower case.
  * @throws {FlotillaError} `FLOTILLA_DATABASE_STATEMENT`.
  */
-export function rejectReservedVerb(sql: string): string {
-	// The word may follow whitespace, semicolons and comments.
-	const match = /^(?:\s|;|--[^\n]*(?:\n|$)|\/\*[\s\S]*?\*\/)*([a-z]*)/i.exec(sql);
-	const verb = match?.[1]?.toLowerCase() ?? '';
-	// The engines disagree on where such a comment ends, and so on the first word.
-	if (/--[^\n]*\r(?!\n)|\/\*(?:(?!\*\/)[\s\S])*\/\*/.test(match?.[0] ?? '')) {
-		rejectStatement('It begins with a nested comment, or with one that has a carriage return.');
-	}
-	if (verb === 'set') checkSetting(sql.slice(match?.[0].length));
+export function rejectReservedVerb(template: SqlStatement['strings'], dialect: Dialect): void {
+	const { verb } = descriptionOf(template, dialect);
+	if (verb === 'set') checkSetting(codeOf(textOf(template, dialect), dialect));
 	if (reserved.has(verb)) rejectStatement(`\`${verb}\` belongs to the platform.`);
-	return verb;
 }
 
 /** Isolation, durability and the text form of values depend on these. */
 const RESERVED_SETTING =
 	/^(?:transaction\w*|session|synchronous_commit|datestyle|intervalstyle|bytea_output|extra_float_digits|client_encoding|names|standard_conforming_strings)$/;
 
-/** @param words What follows `set`. */
-function checkSetting(words: string): void {
-	if (/^\s+constraints\b/i.test(words)) return;
-	const name = /^\s+local\s+"?([\w.]+)/i.exec(words)?.[1];
+function checkSetting(tokens: readonly Token[]): void {
+	if (hasPhrase(tokens, 'set constraints')) return;
+	const at = afterPhrase(tokens, indexOfPhrase(tokens, 'set'), 'set local');
+	const name = nameOf(tokens[at]);
 	if (name === undefined) {
 		rejectStatement(
 			'`set` belongs to the platform, because connections are shared. Use `set local`.',
 		);
 	}
-	rejectReservedSetting(name);
+	if (!isSyntax(tokens[at + 1], '.')) rejectReservedSetting(name);
 }
 
 /** @throws {FlotillaError} `FLOTILLA_DATABASE_STATEMENT` */

@@ -1,8 +1,7 @@
 import type { SqlResult, SqlSession, SqlStatement } from '../host/database.ts';
 import { issue } from './issue.ts';
 import { postgresParameters } from './postgres-parameters.ts';
-import { changesSettings, outlivesFunction } from './server/statement-traits.ts';
-import { rejectSessionState } from './session-state.ts';
+import { mayChangeSettings, rejectSessionState } from './session-state.ts';
 import { sql } from './sql.ts';
 
 /** A setting that was only ever set in a transaction is empty after it. */
@@ -30,8 +29,8 @@ export class PostgresSession implements SqlSession {
 
 	/** @throws {FlotillaError} `FLOTILLA_DATABASE_STATEMENT`, at once: the statement would leave state in its connection. */
 	query(statement: SqlStatement): Promise<SqlResult> {
-		if (outlivesFunction(statement.strings)) rejectSessionState(statement);
-		if (this.#writes && changesSettings(statement.strings)) {
+		rejectSessionState(statement);
+		if (this.#writes && mayChangeSettings(statement.strings)) {
 			// Each time, because a rollback to a savepoint may have undone it.
 			issue(this.#session, save);
 			this.#hasSaved = true;

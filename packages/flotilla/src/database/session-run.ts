@@ -202,7 +202,7 @@ export function isRejection(error: unknown): error is FlotillaError {
 type Sql = string | readonly string[];
 
 /** Returns the beginning of a statement. Omits the values, which may be secret. */
-function excerpt(sql: Sql): string {
+export function excerpt(sql: Sql): string {
 	const text = (typeof sql === 'string' ? sql : sql.join('?')).trim().replaceAll(/\s+/g, ' ');
 	return `\`${text.length > 80 ? `${text.slice(0, 80)}…` : text}\``;
 }

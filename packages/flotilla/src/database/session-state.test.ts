@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { rejectReservedVerb } from './portable-statement.ts';
-import { outlivesFunction } from './server/statement-traits.ts';
 import { rejectSessionState } from './session-state.ts';
 import { sql } from './sql.ts';
 
@@ -20,12 +19,11 @@ test('state that would stay in the session is rejected, however it is written', 
 		sql`update pg_settings set setting = 'ann' where name = 'role'`,
 		sql`declare c cursor with hold for select 1`,
 	]) {
-		assert.ok(outlivesFunction(statement.strings), statement.strings.join());
 		assert.throws(() => rejectSessionState(statement), rejected, statement.strings.join());
 	}
 });
 
-test('state of one transaction is accepted, and keeps its function out of groups', () => {
+test('state of one transaction is accepted', () => {
 	for (const statement of [
 		sql`select set_config('app.tenant', coalesce(${'a'}, 'b, false)'), true)`,
 		sql`select set_config(${'app.tenant'}, 'a', ${true}::boolean)`,
@@ -36,7 +34,6 @@ test('state of one transaction is accepted, and keeps its function out of groups
 		sql`; set local app.tenant = 'a'`,
 		sql`select pg_notify('changes', '')`,
 	]) {
-		assert.ok(outlivesFunction(statement.strings), statement.strings.join());
 		rejectSessionState(statement);
 	}
 });
@@ -51,6 +48,8 @@ test('a table with the name `temp` is an ordinary table', () => {
 
 test('a comment cannot hide the verb of a statement', () => {
 	for (const text of ['/* /* */ x */ commit', '-- x\rcommit'])
-		assert.throws(() => rejectReservedVerb(text), rejected);
-	assert.equal(rejectReservedVerb('/* a */ -- b\r\n/* c */ select 1'), 'select');
+		assert.throws(() => rejectReservedVerb([text], 'postgres'), rejected);
+	for (const text of ['/* /* */ commit', '-- x\rselect\ncommit', '\ufeff;commit'])
+		assert.throws(() => rejectReservedVerb([text], 'sqlite'), rejected);
+	rejectReservedVerb(['/* a */ -- b\r\n/* c */ select 1'], 'postgres');
 });

@@ -96,6 +96,12 @@ export interface Database {
 	 */
 	purge?(): void;
 
+	/**
+	 * Lists what keeps transactions from sharing a commit: in the service's tables, and in the statements that this process has
+	 * had to run alone. Absent on an embedded engine.
+	 */
+	sharingObstacles?(): Promise<readonly SharingObstacle[]>;
+
 	/** Bytes that one transaction may change; beyond it, `FLOTILLA_TRANSACTION_TOO_LARGE`. Absent if there is no such limit. */
 	readonly transactionBytes?: number;
 
@@ -128,6 +134,15 @@ export interface Continuity {
 	 * once, and need no lock that a prepared transaction can hold. It runs again after a failure.
 	 */
 	onResume(work: (session: SqlSession) => Promise<unknown>): void;
+}
+
+/** Something that makes each transaction which reaches it run alone, with a commit of its own. */
+export interface SharingObstacle {
+	/** Such as `now() in the default of orders.created_at`. */
+	readonly object: string;
+	/** Continues a sentence that begins with the object. */
+	readonly reason: string;
+	readonly remedy: string;
 }
 
 /** The part of a database that runs transactions. */
@@ -200,6 +215,16 @@ export interface DatabaseDeclaration {
 	 * PGlite and in simulations. The platform still migrates its own tables. Default: `false`.
 	 */
 	readonly managedElsewhere?: boolean;
+	/**
+	 * Whether concurrent transactions share a commit where that cannot change their results. With `false`, each has its own.
+	 * Default: `true`.
+	 */
+	readonly groupCommit?: boolean;
+	/**
+	 * Whether transactions may share a commit on PostgreSQL although they use `now()`, which is then the same for all of them.
+	 * Declare it only if no key, order or comparison depends on those times. Default: `false`.
+	 */
+	readonly sharedNow?: boolean;
 }
 
 /**
@@ -279,8 +304,8 @@ export interface BatchedRows<Row = unknown> {
 
 /** A table whose rows can be batched. The original statement reports one change, so a batch must fail on a duplicate, or be conditional. */
 export interface BatchKind<Row = unknown> {
-	/** Matches the statements before which the rows must be written. */
-	readonly tables: RegExp;
+	/** The rows are written before any statement that names one of these. */
+	readonly tables: readonly string[];
 	/** Inserts or updates rows. */
 	write(rows: readonly Row[], dialect: Dialect): SqlStatement;
 	/**

@@ -115,6 +115,7 @@ export class NodeDatabases implements EmbeddedDatabases {
 				lost: watchFiles([resolve(path), resolve(`${path}-wal`)]),
 				diskFailed: this.#diskFailed,
 				queuedMax: limits.queuedTransactions,
+				groupCommit: options.declaration?.groupCommit,
 				...(rerunShare > 0 && { rerun: () => this.#random.next() < rerunShare }),
 				afterClose: () => void lock.release(),
 			});

@@ -8,6 +8,8 @@ import type {
 	SqliteValue,
 } from '../database/sqlite/sqlite-connection.ts';
 import type { SqlRow } from '../host/database.ts';
+import { codeOf } from '../sql/lexer.ts';
+import { isSyntax } from '../sql/tokens.ts';
 import { rawRows, typedRows } from './typed-rows.ts';
 
 /**
@@ -106,7 +108,7 @@ export class NodeSqliteConnection implements ChangesetConnection {
 	prepare(sql: string): SqliteStatement {
 		const statement = this.#database.prepare(sql);
 		const rest = sql.slice(statement.sourceSQL.length);
-		if (!blank.test(rest)) {
+		if (!codeOf(rest, 'sqlite').every((token) => isSyntax(token, ';'))) {
 			throw new TypeError(`only one statement is allowed here, but more follows: ${rest.trim()}`);
 		}
 		let typed: ReturnType<typeof typedRows> | undefined;
@@ -147,6 +149,3 @@ export class NodeSqliteConnection implements ChangesetConnection {
 		this.#database.close();
 	}
 }
-
-/** Whitespace, semicolons and comments. */
-const blank = /^(?:\s|;|--[^\n]*(?:\n|$)|\/\*[\s\S]*?\*\/)*$/;

@@ -2,6 +2,8 @@ import type { StatementSync } from 'node:sqlite';
 import type { SqliteValue } from '../database/sqlite/sqlite-connection.ts';
 import type { SqlRow } from '../host/database.ts';
 import { typedText } from '../host/typed-text.ts';
+import { firstWordOf } from '../sql/describe.ts';
+import { codeOf } from '../sql/lexer.ts';
 
 type Row = Record<string, unknown>;
 
@@ -11,7 +13,7 @@ export function typedRows(statement: StatementSync): (values: readonly SqliteVal
 	const names = columns.map(({ name }) => name);
 	const ambiguous = names.filter((name, index) => names.indexOf(name) < index);
 	const json = columns.filter(({ type }) => /^jsonb?$/i.test(type ?? '')).map(({ name }) => name);
-	const isRepeatable = /^\s*select\b/i.test(statement.sourceSQL);
+	const isRepeatable = firstWordOf(codeOf(statement.sourceSQL, 'sqlite')) === 'select';
 	return (values) => {
 		const rows =
 			(isRepeatable && withNumbers(statement, values)) ||

@@ -7,6 +7,7 @@ import type { Tokens } from '../host/secrets.ts';
 import type { GroupMember } from '../service/database-group.ts';
 import type { FeatureInstance, FeatureParts } from '../service/feature.ts';
 import type { Service } from '../service/service.ts';
+import { administerGroupCommit } from './group-commit-status.ts';
 import { administerLeases } from './lease-status.ts';
 import { neighbourRoutes } from './neighbour-routes.ts';
 import { administerProcess, type ProcessFacts } from './process-status.ts';
@@ -44,6 +45,7 @@ export function loadAdminServer(parts: AdminParts): Promise<AdminServer> {
 		loaders: [
 			() => administerProcess(parts, parts),
 			() => administerLeases(parts.databases, parts.limits.leaseMs),
+			() => administerGroupCommit(parts.databases),
 			async () =>
 				administerWork(await Promise.all(features.flatMap((one) => one.failedWork?.() ?? []))),
 			...features.flatMap((one) => one.admin?.bind(one) ?? []),

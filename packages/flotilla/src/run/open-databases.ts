@@ -74,6 +74,31 @@ export async function warnOfConnections(
 	}
 }
 
+/** A start names so many of each service. The operator API has all. */
+const LOGGED_OBSTACLES_MAX = 5;
+
+/** Logs what keeps the transactions of each database from sharing commits. */
+export async function logSharingObstacles(
+	databases: ReadonlyMap<string, Database>,
+	telemetry: Telemetry,
+): Promise<void> {
+	// A locked table must not fail the start.
+	const found = await Promise.all(
+		Array.from(databases.values(), (database) => database.sharingObstacles?.().catch(() => [])),
+	);
+	for (const [index, database] of [...databases.keys()].entries()) {
+		const obstacles = found[index] ?? [];
+		const more = obstacles.length - LOGGED_OBSTACLES_MAX;
+		for (const { object, reason, remedy } of obstacles.slice(0, LOGGED_OBSTACLES_MAX)) {
+			const cause = `${object} ${reason}`;
+			telemetry.log('info', 'some transactions cannot share a commit', { database, cause, remedy });
+		}
+		if (more <= 0) continue;
+		const remedy = 'Run `flotilla admin group-commit obstacles`.';
+		telemetry.log('info', 'further objects prevent shared commits', { database, more, remedy });
+	}
+}
+
 /**
  * Closes all databases, even if one fails, then their member, and releases their directory.
  *

@@ -14,7 +14,12 @@ import { Telemetry } from '../telemetry/telemetry.ts';
 import { checkPolicies } from '../transport/discovery/policy.ts';
 import { planOf } from './features.ts';
 import type { Fleet } from './fleet.ts';
-import { closeDatabases, openDatabases, warnOfConnections } from './open-databases.ts';
+import {
+	closeDatabases,
+	logSharingObstacles,
+	openDatabases,
+	warnOfConnections,
+} from './open-databases.ts';
 import { resolveLimits } from './resolve-limits.ts';
 import { checkOptionNames, type RunOptions } from './run-options.ts';
 import { RunningFleet } from './running-fleet.ts';
@@ -142,6 +147,7 @@ async function start(app: App, options: RunOptions, host: Host): Promise<Fleet> 
 		if (engine?.capacities) await warnOfConnections(engine, [...databases.keys()], telemetry);
 		await warnOfUnusedFeatures({ app, services, databases, storage, telemetry });
 		await fleet.start();
+		if (options.host === undefined) await logSharingObstacles(databases, telemetry);
 		return fleet;
 	} catch (error) {
 		await secretFiles?.close();

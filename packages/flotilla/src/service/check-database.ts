@@ -11,7 +11,11 @@ const OPTIONS: OptionNames<DatabaseDeclaration> = {
 	extensions: true,
 	baseline: true,
 	managedElsewhere: true,
+	groupCommit: true,
+	sharedNow: true,
 };
+
+const SWITCHES = ['managedElsewhere', 'groupCommit', 'sharedNow'] as const;
 
 const FOR_POSTGRES = ['schema', 'searchPath', 'extensions', 'managedElsewhere'] as const;
 
@@ -48,8 +52,12 @@ function problemOfShape(declaration: DatabaseDeclaration): string | undefined {
 		return "must be an object, such as { dialect: 'postgres' }";
 	}
 	const unknown = Object.keys(declaration).find((name) => !Object.hasOwn(OPTIONS, name));
-	if (unknown === undefined) return undefined;
-	return `has no option '${unknown}'. The nearest is '${nearest(unknown, Object.keys(OPTIONS))}'`;
+	if (unknown !== undefined)
+		return `has no option '${unknown}'. The nearest is '${nearest(unknown, Object.keys(OPTIONS))}'`;
+	const wrong = SWITCHES.find(
+		(name) => !['undefined', 'boolean'].includes(typeof declaration[name]),
+	);
+	return wrong && `must have true or false as '${wrong}'`;
 }
 
 function problemOfDialect(declaration: DatabaseDeclaration): string | undefined {
@@ -79,7 +87,6 @@ function problemOfMigrations(
 	{ baseline, managedElsewhere = false }: DatabaseDeclaration,
 	migrations: readonly Migration[],
 ): string | undefined {
-	if (typeof managedElsewhere !== 'boolean') return "must have true or false as 'managedElsewhere'";
 	if (baseline === undefined) return undefined;
 	if (managedElsewhere)
 		return "has 'baseline', which has no effect with 'managedElsewhere'. Remove one";

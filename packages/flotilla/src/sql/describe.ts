@@ -58,6 +58,12 @@ export function mayUseTable(description: Description, table: string): boolean {
 	return description.tables.some(({ name }) => name === table);
 }
 
+/** Whether a statement calls a function, or may do so. */
+export function mayCall(description: Description, called: string): boolean {
+	if (!description.isUnderstood) return description.names.has(called);
+	return description.functions.some(({ name }) => name === called);
+}
+
 /** The word by which an engine recognises a statement; `''` if it begins otherwise. */
 export function firstWordOf(tokens: readonly Token[]): string {
 	const first = tokens.find((token) => !isSyntax(token, ';'));

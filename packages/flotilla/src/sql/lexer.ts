@@ -28,12 +28,13 @@ export interface Token {
 
 /** Splits SQL into tokens as the engine of a dialect does, and omits only whitespace. Never throws. */
 export function tokenize(text: string, dialect: Dialect): Token[] {
-	const read = dialect === 'postgres' ? postgresToken : sqliteToken;
+	const [read, space] =
+		dialect === 'postgres' ? [postgresToken, POSTGRES_SPACE] : [sqliteToken, SQLITE_SPACE];
 	const tokens: Token[] = [];
-	for (let at = skip(SPACE, text, 0); at < text.length; ) {
+	for (let at = skip(space, text, 0); at < text.length; ) {
 		const token = read(text, at);
 		tokens.push(token);
-		at = skip(SPACE, text, token.end);
+		at = skip(space, text, token.end);
 	}
 	return tokens;
 }
@@ -43,10 +44,10 @@ export function codeOf(text: string, dialect: Dialect): Token[] {
 	return tokenize(text, dialect).filter(({ kind }) => kind !== 'comment');
 }
 
-const SPACE = /[ \t\n\r\f\v]+/y;
 const WORD = /[A-Za-z_\u0080-\uffff][\w$\u0080-\uffff]*/y;
 const NUMBER = /0[xob][\da-f_]+|(?:\d[\d_]*(?:\.(?!\.)[\d_]*)?|\.\d[\d_]*)(?:e[+-]?\d[\d_]*)?/iy;
 
+const POSTGRES_SPACE = /[ \t\n\r\f\v]+/y;
 const POSTGRES_LINE_COMMENT = /--[^\n\r]*/y;
 const POSTGRES_PARAMETER = /\$\d+/y;
 const POSTGRES_PREFIX = /[ebxn](?=')|u&(?=['"])/iy;
@@ -127,6 +128,7 @@ function postgresOperator(text: string, start: number): Token | undefined {
 	return plain(text.slice(start, end) === '=>' ? 'punctuation' : 'operator', text, start, end);
 }
 
+const SQLITE_SPACE = /[ \t\n\r\f\v\ufeff]+/y;
 const SQLITE_COMMENT = /--[^\n]*|\/\*[\s\S]*?(?:\*\/|$)/y;
 const SQLITE_PARAMETER = /\?\d*|[:@$][\w$\u0080-\uffff]+/y;
 const SQLITE_PREFIX = /x(?=')/iy;

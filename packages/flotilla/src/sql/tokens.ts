@@ -20,16 +20,36 @@ export function nameOf(token: Token | undefined): string | undefined {
  */
 export function afterPhrase(tokens: readonly Token[], at: number, phrase: string): number {
 	let next = at;
-	for (const part of phrase.split(' ')) {
-		const isOptional = part.endsWith('?');
+	for (const { values, isOptional } of partsOf(phrase)) {
 		const token = tokens[next];
-		const isThere = (isOptional ? part.slice(0, -1) : part)
-			.split('|')
-			.some((value) => (value === '_' ? nameOf(token) !== undefined : isSyntax(token, value)));
+		const isThere =
+			token !== undefined &&
+			((values.has(token.value) && isSyntax(token, token.value)) ||
+				(values.has('_') && nameOf(token) !== undefined));
 		if (isThere) next++;
 		else if (!isOptional) return -1;
 	}
 	return next;
+}
+
+interface PhrasePart {
+	readonly values: ReadonlySet<string>;
+	readonly isOptional: boolean;
+}
+
+/** Phrases are constants of the code, so this stays small. */
+const phrases = new Map<string, readonly PhrasePart[]>();
+
+function partsOf(phrase: string): readonly PhrasePart[] {
+	let parts = phrases.get(phrase);
+	if (parts === undefined) {
+		parts = phrase.split(' ').map((part) => ({
+			values: new Set(part.replace(/\?$/, '').split('|')),
+			isOptional: part.endsWith('?'),
+		}));
+		phrases.set(phrase, parts);
+	}
+	return parts;
 }
 
 /** See `afterPhrase`. */

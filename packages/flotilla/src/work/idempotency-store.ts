@@ -228,7 +228,7 @@ const recordRows = rowSource<RecordRow>({
 /** The primary key proves that the records of a batch are new. */
 const newRecords: BatchKind<RecordRow> = {
 	// Mentions have a foreign key.
-	tables: /flotilla_once|flotilla_mentions/,
+	tables: ['flotilla_once', 'flotilla_mentions'],
 	write: (rows, dialect) => sql`
 		insert into flotilla_once (scope, scope_version, key, input_digest, outcome, value, expires_at_ms)
 		select scope, ${scopeVersion}, key, digest, outcome, result, expiry from ${recordRows(rows, dialect)}`,

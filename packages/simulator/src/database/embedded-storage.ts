@@ -50,7 +50,7 @@ export class EmbeddedStorage {
 		const clock = clockOf(this.#kernel, process);
 		const connect = (
 			name: string,
-			{ rerunShare = 0, limits = defaultLimits }: OpenDatabaseOptions,
+			{ declaration, rerunShare = 0, limits = defaultLimits }: OpenDatabaseOptions,
 		): SqliteFile => {
 			this.#user = process;
 			const writer = traced(this.#kernel, process, this.#file(name).connect());
@@ -62,6 +62,7 @@ export class EmbeddedStorage {
 				endOfTurn: (check) => this.#kernel.atEndOfEvent(process, check),
 				writer,
 				queuedMax: limits.queuedTransactions,
+				groupCommit: declaration?.groupCommit,
 				...(rerunShare > 0 && { rerun }),
 			};
 		};

@@ -115,7 +115,7 @@ export class SimulatedHardware {
 	/** Opens a database on a separate machine, with the real client of database servers. */
 	#connect(
 		name: string,
-		{ rerunShare = 0, limits = defaultLimits }: OpenDatabaseOptions,
+		{ declaration, rerunShare = 0, limits = defaultLimits }: OpenDatabaseOptions,
 		{ process, engine }: { readonly process: SimulatedProcess; readonly engine: OwnEngine },
 	): Promise<Database> {
 		const { kernel, network } = this.#options;
@@ -128,6 +128,7 @@ export class SimulatedHardware {
 		return engine.ServerDatabase.open({
 			name,
 			dialect,
+			declaration,
 			connect,
 			openSession: dialect === 'postgres' ? async () => (await connect()).intoSession() : undefined,
 			connectionsMax: Math.min(CONNECTIONS_MAX, limits.databaseConnections),

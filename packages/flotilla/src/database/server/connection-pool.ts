@@ -34,6 +34,10 @@ export class ConnectionPool {
 		this.#queuedMax = queuedMax;
 	}
 
+	get size(): number {
+		return this.#connectionsMax;
+	}
+
 	/** Acquires a connection if that needs no wait. */
 	acquireIdle(): ServerConnection | undefined {
 		return this.#idle.pop();

@@ -7,8 +7,8 @@ import { DeferredRows } from './deferred-rows.ts';
 
 const write = (rows: readonly unknown[]) => sql`insert ${rows.join()}`;
 const kinds: Readonly<Record<string, BatchKind>> = {
-	'at any time': { tables: /flotilla_test/, write },
-	last: { tables: /flotilla_test/, write, insertLast: (rows) => [write(rows)] },
+	'at any time': { tables: ['flotilla_test'], write },
+	last: { tables: ['flotilla_test'], write, insertLast: (rows) => [write(rows)] },
 };
 
 for (const [name, kind] of Object.entries(kinds)) {

@@ -6,8 +6,8 @@ import type {
 	SqlResult,
 	SqlStatement,
 } from '../../host/database.ts';
+import { descriptionOf, mayUseTable } from '../../sql/describe.ts';
 import { byteBatches } from '../byte-batches.ts';
-import { platformTextOf } from './statement-traits.ts';
 
 /** A statement that writes deferred rows. */
 export interface BatchWrite {
@@ -86,13 +86,17 @@ export class DeferredRows {
 
 	/** The writes that must precede a statement. */
 	before({ strings, batchKey }: SqlStatement): readonly BatchWrite[] {
-		const text = this.#entries.length === 0 ? '' : platformTextOf(strings);
-		if (text === '') return noWrites;
+		if (this.#entries.length === 0) return noWrites;
+		const description = descriptionOf(strings, this.#dialect);
+		const named = this.#kinds.filter(({ tables }) =>
+			tables.some((table) => mayUseTable(description, table)),
+		);
+		if (named.length === 0) return noWrites;
 		const needed = this.#entries.filter(
 			({ batch: { kind, key }, isWritten }) =>
 				!isWritten &&
 				(batchKey === undefined || key === undefined || key === batchKey) &&
-				kind.tables.test(text),
+				named.includes(kind),
 		);
 		return needed.length === 0 ? noWrites : this.#write(kindsOf(needed));
 	}

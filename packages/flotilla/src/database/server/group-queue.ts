@@ -7,8 +7,13 @@ import type { Contention } from './contention.ts';
 import { GroupConnection } from './group-connection.ts';
 import { type GroupLoad, groupLimits } from './group-policy.ts';
 import { failed, type Verdict } from './group-verdicts.ts';
-import type { ServerConnection } from './server-connection.ts';
-import { type Member, TransactionGroup, type TransactionGroupParts } from './transaction-group.ts';
+import type { ServerConnection, TransactionStart } from './server-connection.ts';
+import {
+	type GroupMode,
+	type Member,
+	TransactionGroup,
+	type TransactionGroupParts,
+} from './transaction-group.ts';
 
 export interface GroupQueueParts extends TransactionGroupParts {
 	/** The name for error messages. */
@@ -19,7 +24,7 @@ export interface GroupQueueParts extends TransactionGroupParts {
 	readonly overflow?: ConnectionPool;
 	/** Absent if its transactions do not conflict. */
 	readonly contention?: Contention;
-	/** Whether the schema forbids groups. Never rejects. */
+	/** Whether the service or its schema forbids all groups. Never rejects. */
 	readonly forbidsGroups: () => Promise<boolean>;
 	/** The limit `queuedTransactions`. */
 	readonly queuedMax: number;
@@ -47,6 +52,8 @@ interface Slot {
 	/** Whether it has the turn. Its timeouts then bound the wait for it. */
 	hasTurn: boolean;
 }
+
+const alone: GroupMode = { isShared: false, needsProofs: false };
 
 /** Forms groups from the transactions that wait, and runs a transaction again if its group asks for that. */
 export class GroupQueue {
@@ -103,17 +110,19 @@ export class GroupQueue {
 		const { isolation, policy, clock } = this.#parts;
 		const pool = this.#parts.overflow ?? this.#parts.pool;
 		const start = { readOnly: false, isolation, losses };
+		// A prepared transaction holds its locks beyond its turn.
+		const hasLost = losses >= groupLimits.lossesBeforeTurns && preparedAs === undefined;
 		for (let member = first, mayReconnect = true; ; ) {
-			const [verdict, error] = await pool.use(async (server) => {
-				const connection = new GroupConnection(server, start, ignore);
-				// A prepared transaction would keep the turn until its outcome is known.
-				const hasLost = losses >= groupLimits.lossesBeforeTurns && preparedAs === undefined;
-				if (hasLost && policy.takesTurn(clock.monotonicMs())) await this.#takeTurn(connection);
-				const group = new TransactionGroup(connection, false, this.#parts);
-				await group.add(member);
-				const [only] = await group.end(preparedAs);
-				return [only as Verdict, connection.failure?.error] as const;
-			});
+			const run = () =>
+				pool.use(async (server) => {
+					const connection = new GroupConnection(server, start, ignore);
+					const group = new TransactionGroup(connection, alone, this.#parts);
+					await group.add(member);
+					const [only] = await group.end(preparedAs);
+					return [only as Verdict, connection.failure?.error] as const;
+				});
+			const takesTurn = hasLost && pool.size > 1 && policy.takesTurn(clock.monotonicMs());
+			const [verdict, error] = await (takesTurn ? this.#inTurn(pool, start, run) : run());
 			if (typeof verdict !== 'string') return verdict;
 			if (verdict === 'reconnect' && !mayReconnect) return failed(error);
 			mayReconnect &&= verdict !== 'reconnect';
@@ -123,6 +132,22 @@ export class GroupQueue {
 				isCautious: member.isCautious || verdict === 'cautious',
 			};
 		}
+	}
+
+	/**
+	 * Holds the turn on another connection. A transaction that waited for it itself would begin before those whose commits it
+	 * then sees, so its `now()` could lie before theirs. `Contention` leaves a connection of the pool for the work.
+	 */
+	#inTurn<T>(pool: ConnectionPool, start: TransactionStart, work: () => Promise<T>): Promise<T> {
+		return pool.use(async (server) => {
+			const holder = new GroupConnection(server, start, ignore);
+			await this.#takeTurn(holder);
+			try {
+				return await work();
+			} finally {
+				await holder.rollBack();
+			}
+		});
 	}
 
 	#plan(): void {
@@ -195,8 +220,10 @@ export class GroupQueue {
 		// By the next turn this group has taken all that it can without waiting. It takes its first member at once.
 		if (this.#waiting.length > 1) clock.defer(this.#endStart);
 		else this.#isStarting = false;
-		const group = new TransactionGroup(connection, isShared, this.#parts);
-		const members = await this.#fill(group, isShared && mayShare);
+		const mayGrow = isShared && mayShare;
+		const mode = { isShared, needsProofs: mayGrow || takesTurn };
+		const group = new TransactionGroup(connection, mode, this.#parts);
+		const members = await this.#fill(group, mayGrow);
 		const verdicts = await group.end();
 		if (connection.wasBlocked) policy.blocked(clock.monotonicMs());
 		if (slot.hasTurn && connection.hasTimedOut) policy.timedOutInTurn(clock.monotonicMs());

@@ -70,19 +70,19 @@ export function verdictAfterFailure(group: FailedGroup, member: MemberResult): V
 
 /** Decides about a member whose own statement has failed; `undefined` if its outcome stands. */
 export function verdictAfterOwnFailure(
-	{ error, wasAssumed }: Failure,
+	failure: Failure,
 	{ isShared, isCautious }: { readonly isShared: boolean; readonly isCautious: boolean },
 ): Verdict | undefined {
-	if (isShared && mayComeFromSharing(error)) return 'alone';
+	const { error, wasAssumed } = failure;
+	if (isShared && mayComeFromSharing(failure)) return 'alone';
 	if (!wasAssumed) return undefined;
 	// The function may catch the error, and throw another one.
 	return !isCautious && isRejection(error) ? 'cautious' : failed(error);
 }
 
-/** A group has a short timeout, and one `now()` for all members, which a constraint may compare. */
-export function mayComeFromSharing(error: unknown): boolean {
-	if (!isFlotillaError(error)) return false;
-	return error.details.isTimeout === true || error.details.involvesTime === true;
+/** Any error may come from something that an earlier member has left in the transaction, and a timeout from the short one of a group. */
+export function mayComeFromSharing({ error, member = 0 }: Failure): boolean {
+	return member > 0 || (isFlotillaError(error) && error.details.isTimeout === true);
 }
 
 /** The outcome of a member that has committed, although this process could not decode one of its results. */

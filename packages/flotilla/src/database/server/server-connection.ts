@@ -28,6 +28,12 @@ export interface ServerConnection {
 	onLost(listener: () => void): void;
 
 	/**
+	 * From now on, resets the session after each transaction with a statement for which `mayLeaveState` is true, before any
+	 * other can use it. Absent if sessions have no state.
+	 */
+	resetAfter?(mayLeaveState: (statement: SqlStatement) => boolean): void;
+
+	/**
 	 * Runs a statement. With `start`, begins a transaction in the same round trip. Rejects with
 	 * `FLOTILLA_DATABASE_CONTENTION` if the transaction lost a conflict.
 	 *

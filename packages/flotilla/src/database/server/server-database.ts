@@ -4,13 +4,16 @@ import type { Clock } from '../../host/clock.ts';
 import type {
 	Continuity,
 	Database,
+	DatabaseDeclaration,
 	Dialect,
 	ExclusiveOptions,
 	Isolation,
 	PreparedTransaction,
 	ReadReplica,
 	ScriptSession,
+	SharingObstacle,
 	SqlSession,
+	SqlStatement,
 	Transactions,
 } from '../../host/database.ts';
 import type { Host } from '../../host/host.ts';
@@ -19,10 +22,10 @@ import { defaultLimits } from '../../limits.ts';
 import { type EndOfTurn, ExternalAwaitDetector } from '../external-await.ts';
 import { type ConflictRetryOptions, retryOnConflict } from '../retry-on-conflict.ts';
 import { type RunOutcome, ScriptRun } from '../session-run.ts';
+import { singleStatement } from '../single-statement.ts';
 import { sql } from '../sql.ts';
 import { ConnectionPool } from './connection-pool.ts';
 import { Contention, delayMs } from './contention.ts';
-import { GroupObstacles } from './group-obstacles.ts';
 import { GroupPolicy } from './group-policy.ts';
 import { GroupQueue, type GroupQueueParts } from './group-queue.ts';
 import { Notifications } from './notifications.ts';
@@ -30,16 +33,27 @@ import type { ServerConnection, TransactionStart } from './server-connection.ts'
 import { ServerContinuity } from './server-continuity.ts';
 import { type ReplicaServer, ServerReplica } from './server-replica.ts';
 import { ServerTransaction } from './server-transaction.ts';
+import { PostgresSharing } from './sharing/postgres-sharing.ts';
+import type { Sharing } from './sharing/sharing.ts';
+import { SqliteSharing } from './sharing/sqlite-sharing.ts';
 import { SnapshotQueue, type SnapshotQueueParts } from './snapshot-queue.ts';
 import { WriteHistory } from './write-history.ts';
 
 /** The reads of leases and health checks are so short that they can share their one connection from the start. */
 const reservedSnapshots = 8;
 
+const switchedOff: SharingObstacle = {
+	object: '`groupCommit: false`',
+	reason: 'gives each transaction its own commit',
+	remedy: "Remove it from the service's option `database`.",
+};
+
 export interface ServerDatabaseOptions {
 	/** The name of the service. */
 	readonly name: string;
 	readonly dialect: Dialect;
+	/** The option `database` of the service. */
+	readonly declaration?: DatabaseDeclaration | undefined;
 	/** Opens a connection. Rejects with the errors of `Database`. */
 	readonly connect: () => Promise<ServerConnection>;
 	/** The maximum number of connections for transactions. From 3 on, one of them is reserved. Notifications use one more. */
@@ -78,7 +92,7 @@ export class ServerDatabase implements Database {
 	readonly #notifications: Notifications;
 	readonly #writes: Readonly<Record<Isolation, GroupQueue>>;
 	readonly #snapshots: SnapshotQueue;
-	readonly #obstacles: GroupObstacles;
+	readonly #sharing: Sharing;
 	readonly #replica: ServerReplica | undefined;
 	readonly #conflictRetry: ConflictRetryOptions;
 	#inFlight = 0;
@@ -102,7 +116,7 @@ export class ServerDatabase implements Database {
 		notifications: Notifications,
 		continuity: Continuity,
 	) {
-		const { name, dialect, connect, connectionsMax, clock, endOfTurn } = options;
+		const { name, dialect, connectionsMax, clock, endOfTurn } = options;
 		this.name = name;
 		this.dialect = dialect;
 		this.#options = options;
@@ -112,14 +126,18 @@ export class ServerDatabase implements Database {
 		const { queuedMax = defaultLimits.queuedTransactions } = options;
 		const hasReserve = connectionsMax >= 3;
 		const size = { connectionsMax: connectionsMax - Number(hasReserve), queuedMax };
+		const sharing = sharingOf(this, options);
+		this.#sharing = sharing;
+		continuity.onBreak(() => sharing.forget());
+		const connect = resetting(options.connect, sharing);
 		this.#pool = new ConnectionPool(name, size, connect);
-		this.#obstacles = new GroupObstacles(this, clock);
 		const detector = new ExternalAwaitDetector(name, endOfTurn);
 		const common = {
 			database: name,
 			dialect,
 			detector,
 			history: new WriteHistory(),
+			sharing,
 			onState: options.onState,
 			queuedMax,
 			clock,
@@ -129,7 +147,11 @@ export class ServerDatabase implements Database {
 		const policy = new GroupPolicy(runningMax);
 		const platformPolicy = new GroupPolicy(runningMax);
 		const contention = new Contention({ database: name, runningMax, queuedMax, clock });
-		const shared = { ...common, pool: this.#pool, forbidsGroups: () => this.#obstacles.exist() };
+		const shared = {
+			...common,
+			pool: this.#pool,
+			forbidsGroups: async () => this.#isGroupCommitOff || sharing.forbidsGroups(),
+		};
 		this.#writes = {
 			serializable: new GroupQueue({ ...shared, isolation: 'serializable', policy, contention }),
 			// Others may be waiting for the platform, which does not conflict with them.
@@ -156,7 +178,13 @@ export class ServerDatabase implements Database {
 		}
 		if (dialect === 'postgres') notifications.pollCommits(() => this.#readCommitMark());
 		const parts = { primary: this, connectionsMax, queuedMax, clock, detector };
-		this.#replica = options.replica && new ServerReplica({ ...options.replica, ...parts });
+		this.#replica =
+			options.replica &&
+			new ServerReplica({
+				...options.replica,
+				...parts,
+				connect: resetting(options.replica.connect, sharing),
+			});
 	}
 
 	/** Returns a value that changes with each commit of a write, in any database of the server. */
@@ -171,20 +199,28 @@ export class ServerDatabase implements Database {
 	}
 
 	#reserve(
-		parts: SnapshotQueueParts & Pick<GroupQueueParts, 'dialect' | 'history' | 'onState'>,
+		parts: SnapshotQueueParts & Pick<GroupQueueParts, 'history' | 'sharing' | 'onState'>,
 	): Transactions {
 		const snapshots = new SnapshotQueue(parts);
 		const writes = new GroupQueue({
 			...parts,
 			isolation: 'read-committed',
 			policy: new GroupPolicy(1),
-			forbidsGroups: async () => false,
+			forbidsGroups: async () => this.#isGroupCommitOff,
 			overflow: this.#pool,
 		});
 		return {
 			transaction: (work) => this.#write(writes, work),
 			snapshot: (work, isolation) => this.#read(snapshots, work, isolation),
 		};
+	}
+
+	get #isGroupCommitOff(): boolean {
+		return this.#options.declaration?.groupCommit === false;
+	}
+
+	async sharingObstacles(): Promise<readonly SharingObstacle[]> {
+		return this.#isGroupCommitOff ? [switchedOff] : this.#sharing.obstacles();
 	}
 
 	get replica(): ReadReplica | undefined {
@@ -247,7 +283,7 @@ export class ServerDatabase implements Database {
 		options?: ExclusiveOptions,
 	): Promise<T> {
 		const run = () => this.#pool.use((connection) => this.#runExclusive(connection, work, options));
-		return this.#track(() => run().finally(() => this.#obstacles.forget()));
+		return this.#track(() => run().finally(() => this.#sharing.forget()));
 	}
 
 	/** @throws {TypeError} The message is too long. */
@@ -311,6 +347,27 @@ export class ServerDatabase implements Database {
 		if (ended.type === 'returned') return ended.value;
 		throw ended.error;
 	}
+}
+
+function sharingOf(
+	database: Transactions,
+	{ dialect, clock, declaration }: ServerDatabaseOptions,
+): Sharing {
+	const ask = (statement: SqlStatement) =>
+		singleStatement(database, 'snapshot', (session) => session.query(statement));
+	if (dialect === 'sqlite') return new SqliteSharing(ask, clock);
+	return new PostgresSharing({ ask, clock, sharedNow: declaration?.sharedNow === true });
+}
+
+function resetting(
+	connect: () => Promise<ServerConnection>,
+	sharing: Sharing,
+): () => Promise<ServerConnection> {
+	return async () => {
+		const connection = await connect();
+		connection.resetAfter?.((statement) => sharing.mayLeaveState(statement));
+		return connection;
+	};
 }
 
 function conflictRetryOf({

@@ -1,6 +1,7 @@
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { Clock, Timer } from '../../host/clock.ts';
-import type { SqlResult, SqlSession, SqlStatement } from '../../host/database.ts';
+import type { Dialect, SqlResult, SqlSession, SqlStatement } from '../../host/database.ts';
+import { descriptionOf } from '../../sql/describe.ts';
 import type { ExternalAwaitDetector } from '../external-await.ts';
 import { databaseLimits } from '../limits.ts';
 import { rejectUnportableValues } from '../portable-statement.ts';
@@ -10,7 +11,6 @@ import { type ConnectionPool, overloaded } from './connection-pool.ts';
 import { failed } from './group-verdicts.ts';
 import type { ServerConnection, TransactionStart } from './server-connection.ts';
 import { ServerTransaction } from './server-transaction.ts';
-import { needsTransaction } from './statement-traits.ts';
 
 /** Snapshots that share a connection. */
 const sharedMax = 8;
@@ -21,9 +21,13 @@ const unsharedMs = 1_000;
 /** How many snapshots with one statement in a row make their kind count as simple again. */
 const simpleRunsToForget = 16;
 
+/** Such a statement makes no sense as a snapshot by itself. */
+const PREPARES_LATER_ONES = ['declare', 'set', 'savepoint'];
+
 export interface SnapshotQueueParts {
 	/** The name for error messages. */
 	readonly database: string;
+	readonly dialect: Dialect;
 	readonly pool: ConnectionPool;
 	readonly detector: ExternalAwaitDetector;
 	/** The limit `queuedTransactions`. */
@@ -193,7 +197,7 @@ export class SnapshotQueue {
 	}
 
 	async #runSimple(packet: Packet, snapshot: Snapshot): Promise<void> {
-		const { detector, clock, measured } = this.#parts;
+		const { dialect, detector, clock, measured } = this.#parts;
 		const { connection, snapshots, startMs } = packet;
 		const { work, start } = snapshot;
 		// Only then may it open a transaction on the connection.
@@ -204,7 +208,8 @@ export class SnapshotQueue {
 		const execute = (statement: SqlStatement): Promise<SqlResult> => {
 			const isFirst = first === undefined;
 			first ??= statement.strings;
-			if (!isFirst || needsTransaction(first)) this.#continued.set(first, simpleRunsToForget);
+			if (!isFirst || PREPARES_LATER_ONES.includes(descriptionOf(first, dialect).verb))
+				this.#continued.set(first, simpleRunsToForget);
 			if (isFirst && isAlone && this.#continued.has(first))
 				transaction = new ServerTransaction(connection, start);
 			if (transaction !== undefined) return transaction.execute(statement);

@@ -9,6 +9,7 @@ import type {
 	SqlStatement,
 } from '../../host/database.ts';
 import type { Host } from '../../host/host.ts';
+import { descriptionOf } from '../../sql/describe.ts';
 import type { ExternalAwaitDetector } from '../external-await.ts';
 import { databaseLimits } from '../limits.ts';
 import { rejectUnportableValues } from '../portable-statement.ts';
@@ -28,11 +29,13 @@ import {
 	verdictAfterOwnFailure,
 } from './group-verdicts.ts';
 import { LazyResult } from './lazy-result.ts';
-import { beginsWithWrite, outlivesFunction } from './statement-traits.ts';
+import type { Proof, Sharing } from './sharing/sharing.ts';
 import type { WriteHistory } from './write-history.ts';
 
 const oneChange: SqlResult = { rows: [], changes: 1 };
 const ofBatch: Origin = { member: undefined, wasAssumed: true };
+const ofGroup: Origin = { member: undefined, wasAssumed: false };
+const WRITING_VERBS = ['insert', 'update', 'delete'];
 
 /** A transaction that runs in a group. */
 export interface Member {
@@ -43,10 +46,18 @@ export interface Member {
 	readonly isTrial: boolean;
 }
 
+export interface GroupMode {
+	/** Whether its statements have the short timeout, because others wait for them. */
+	readonly isShared: boolean;
+	/** Whether its transaction may begin before a member does: it may have several, or waits for its turn. */
+	readonly needsProofs: boolean;
+}
+
 export interface TransactionGroupParts {
 	readonly dialect: Dialect;
 	readonly detector: ExternalAwaitDetector;
 	readonly history: WriteHistory;
+	readonly sharing: Sharing;
 	readonly policy: GroupPolicy;
 	readonly clock: Pick<Clock, 'monotonicMs'>;
 	readonly onState?: Host['onState'];
@@ -64,6 +75,8 @@ interface MemberRun {
 	 * group. `undefined` before its first statement.
 	 */
 	undo: 'savepoint' | 'transaction' | 'group' | undefined;
+	/** Its first statement on tables of the service. */
+	first: SqlStatement['strings'] | undefined;
 	firstWrite: SqlStatement['strings'] | undefined;
 	/** Whether its function has made savepoints, which would end with that of the member. */
 	hasNested: boolean;
@@ -81,25 +94,33 @@ interface MemberRun {
  * Invariants:
  * - No member has a verdict before the COMMIT has returned, not even one that threw: it may have read a neighbor's changes.
  * - A function starts only after the one before has issued its last statement, so their order is a serial order.
+ * - A shared group runs only statements that are proved not to depend on the transaction, and commits only if the schema
+ *   behind those proofs is unchanged.
  * - A member gets only errors that it would have got alone, except when the outcome of the COMMIT is unknown.
  */
 export class TransactionGroup {
 	readonly #parts: TransactionGroupParts;
 	readonly #connection: GroupConnection;
 	readonly #isShared: boolean;
+	readonly #needsProofs: boolean;
 	readonly #rows: DeferredRows;
 	readonly #startMs: number;
 	readonly #runs: MemberRun[] = [];
 	readonly #outcomes: Promise<RunOutcome<unknown>>[] = [];
 	readonly #assumed = new Set<SqlStatement['strings']>();
+	readonly #proofs = new Set<Proof>();
 	#roundTrips = 0;
 	#hasPredicted = false;
 
-	/** @param isShared Whether its statements have the short timeout, because others wait for them. */
-	constructor(connection: GroupConnection, isShared: boolean, parts: TransactionGroupParts) {
+	constructor(
+		connection: GroupConnection,
+		{ isShared, needsProofs }: GroupMode,
+		parts: TransactionGroupParts,
+	) {
 		this.#parts = parts;
 		this.#connection = connection;
 		this.#isShared = isShared;
+		this.#needsProofs = needsProofs;
 		this.#rows = new DeferredRows(parts.dialect);
 		this.#startMs = parts.clock.monotonicMs();
 	}
@@ -122,6 +143,7 @@ export class TransactionGroup {
 			startMs: clock.monotonicMs(),
 			awaited: [],
 			undo: undefined,
+			first: undefined,
 			firstWrite: undefined,
 			hasNested: false,
 			hasReturned: false,
@@ -145,6 +167,7 @@ export class TransactionGroup {
 		if (member.isTrial && type !== 'awaited-outside') run.verdict ??= 'again';
 		if (type !== 'returned' || run.verdict !== undefined) return this.#undo(run, early);
 		if (run.undo === 'savepoint') this.#connection.releaseSavepoint();
+		if (run.first !== undefined) history.metNoObstacle(run.first);
 		if (run.firstWrite !== undefined) history.functionSucceeded(run.firstWrite);
 		for (const template of run.awaited) history.succeeded(template);
 	}
@@ -180,6 +203,7 @@ export class TransactionGroup {
 			return connection.failure;
 		}
 		const sentAtMs = clock.monotonicMs();
+		this.#guard();
 		this.#write(preparedAs === undefined ? this.#rows.beforeCommit() : this.#rows.beforePrepare());
 		const rejected = await connection.commit(preparedAs);
 		await connection.settled();
@@ -191,6 +215,17 @@ export class TransactionGroup {
 		const ofCommit = { error: rejected.error, member: undefined, wasAssumed: false };
 		const isUnknown = isFlotillaError(rejected.error, 'FLOTILLA_COMMIT_UNKNOWN');
 		return isUnknown ? ofCommit : (connection.failure ?? ofCommit);
+	}
+
+	/** Another process may have changed the schema. The statements hold locks on their tables by now, so it stays as it is found. */
+	#guard(): void {
+		const { sharing } = this.#parts;
+		const connection = this.#connection;
+		const guard = this.#runs.length > 1 && connection.isOpen && sharing.guardOf(this.#proofs);
+		if (!guard) return;
+		connection.execute(guard, ofGroup).catch((error: unknown) => {
+			if (error === connection.failure?.error && isRejection(error)) sharing.forget();
+		});
 	}
 
 	#reportFailure({ error }: Failure): void {
@@ -241,12 +276,12 @@ export class TransactionGroup {
 
 	#execute(run: MemberRun, statement: SqlStatement): SqlResult | Promise<SqlResult> {
 		rejectUnportableValues(statement);
-		const { batch, strings, savepoint, expectedRow } = statement;
+		const { batch, savepoint, expectedRow } = statement;
 		if (batch !== undefined && (!run.member.isCautious || batch.kind.insertLast !== undefined)) {
 			this.#rows.add(batch, statement.values);
 			return oneChange;
 		}
-		if (this.#isShared && (outlivesFunction(strings) || this.#isOverdue(run))) {
+		if (this.#isShared && (this.#isOverdue(run) || !this.#mayShare(run, statement))) {
 			throw interrupt(run, 'alone');
 		}
 		this.#protect(run, statement);
@@ -254,6 +289,19 @@ export class TransactionGroup {
 		this.#write(this.#rows.before(statement));
 		if (expectedRow !== undefined) return this.#executeExpected(run, statement, expectedRow);
 		return statement.isWrite ? this.#executeWrite(run, statement) : this.#await(run, statement);
+	}
+
+	#mayShare(run: MemberRun, statement: SqlStatement): boolean {
+		if (!this.#needsProofs || statement.savepoint !== undefined) return true;
+		const { sharing, history } = this.#parts;
+		const proof = sharing.proofOf(statement);
+		if (proof === 'obstacle' && run.first !== undefined) history.metObstacle(run.first);
+		if (typeof proof === 'string') return false;
+		if (proof.objects.length === 0) return true;
+		this.#proofs.add(proof);
+		if (run.first !== undefined) return true;
+		run.first = statement.strings;
+		return !history.skipsGroup(run.first);
 	}
 
 	/** Runs an operation on the savepoints of a function. A rollback recovers only from a rejection that the function may have seen. */
@@ -269,7 +317,8 @@ export class TransactionGroup {
 			const { failure } = connection;
 			const isOwn = failure?.member === run.index && !failure.wasAssumed;
 			if (failure !== undefined && !(isOwn && isRejection(failure.error))) throw failure.error;
-			if (this.#isShared && mayComeFromSharing(failure?.error)) throw interrupt(run, 'alone');
+			if (this.#isShared && failure !== undefined && mayComeFromSharing(failure))
+				throw interrupt(run, 'alone');
 			connection.failure = undefined;
 		}
 		this.#rows.nest(savepoint);
@@ -323,7 +372,9 @@ export class TransactionGroup {
 	/** Makes the statements of a member undoable. Reads always are, because their savepoint costs little. */
 	#protect(run: MemberRun, { strings, isWrite }: SqlStatement): void {
 		const isFirstWrite =
-			run.firstWrite === undefined && (isWrite === true || beginsWithWrite(strings));
+			run.firstWrite === undefined &&
+			(isWrite === true ||
+				WRITING_VERBS.includes(descriptionOf(strings, this.#parts.dialect).verb));
 		if (isFirstWrite) run.firstWrite = strings;
 		if (!this.#connection.isOpen) run.undo = 'transaction';
 		if (run.undo === 'transaction') return;

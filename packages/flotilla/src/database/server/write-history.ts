@@ -10,7 +10,10 @@ const equalResults = 128;
 const successesAtFirst = 16;
 const successesAfterUndo = 1_000;
 
-/** The past of one write. */
+/** The most functions that run alone at once, before one tries a group again. */
+const skipsMax = 255;
+
+/** The past of one statement. */
 class Past {
 	/** Whether a caller has ever read its `changes`. */
 	isRead = false;
@@ -20,6 +23,9 @@ class Past {
 	changes = 0;
 	equalResults = 0;
 	expectedResults = 0;
+	/** For the functions that begin with it: how many skip groups after the next obstacle, and how many still do. */
+	nextSkips = 0;
+	skips = 0;
 }
 
 /**
@@ -88,6 +94,24 @@ export class WriteHistory {
 
 	functionFailed(firstWrite: Template): void {
 		this.#pastOf(firstWrite).owedByFunctions = successesAfterUndo;
+	}
+
+	/** Whether a function with this first statement had better run alone at once: others have met an obstacle later on. */
+	skipsGroup(first: Template): boolean {
+		const past = this.#pastOf(first);
+		if (past.skips === 0) return false;
+		past.skips--;
+		return true;
+	}
+
+	metObstacle(first: Template): void {
+		const past = this.#pastOf(first);
+		past.skips = past.nextSkips;
+		past.nextSkips = Math.min(past.nextSkips * 2 + 1, skipsMax);
+	}
+
+	metNoObstacle(first: Template): void {
+		this.#pastOf(first).nextSkips = 0;
 	}
 
 	#pastOf(template: Template): Past {

@@ -104,6 +104,8 @@ export class GroupCommit {
 		readonly rerun?: () => boolean;
 		readonly diskFailed?: (error: FlotillaError) => void;
 		readonly agreement?: Agreement | undefined;
+		/** Whether each transaction gets its own COMMIT. */
+		readonly isOff?: boolean;
 	}) {
 		this.#agreement = options.agreement;
 		this.#diskFailed = options.diskFailed;
@@ -113,7 +115,7 @@ export class GroupCommit {
 		this.#turns = options.turns;
 		this.#rerun = options.rerun;
 		this.#jobs = new BatchQueue(options.turns, {
-			sizeMax: databaseLimits.transactionsPerCommit,
+			sizeMax: options.isOff ? 1 : databaseLimits.transactionsPerCommit,
 			run: (jobs) => this.#runBatch(jobs),
 			// A replicated group fills while it waits for the agreement.
 			delay: options.agreement === undefined ? new CommitDelay(options.clock) : undefined,

@@ -49,6 +49,8 @@ export interface SqliteDatabaseOptions {
 	readonly beforeWriterTurn?: () => void;
 	/** Takes the place of COMMIT in a replicated database. */
 	readonly agreement?: Agreement;
+	/** See `DatabaseDeclaration`. */
+	readonly groupCommit?: boolean | undefined;
 	/** The limit `queuedTransactions`. */
 	readonly queuedMax?: number;
 }
@@ -99,6 +101,7 @@ export class SqliteDatabase implements Database {
 			turns: this.#writerTurns,
 			clock,
 			agreement: options.agreement,
+			isOff: options.groupCommit === false,
 			...(rerun !== undefined && { rerun }),
 			...(diskFailed !== undefined && { diskFailed }),
 		});

@@ -1,6 +1,9 @@
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { SqlResult, SqlRow, SqlStatement, SqlValue } from '../../host/database.ts';
 import { hostLimits } from '../../host/limits.ts';
+import { descriptionOf, textOf } from '../../sql/describe.ts';
+import type { Description } from '../../sql/description.ts';
+import { codeOf } from '../../sql/lexer.ts';
 import { rejectReservedVerb, rejectUnportableValues } from '../portable-statement.ts';
 import type { SqliteConnection, SqliteStatement, SqliteValue } from './sqlite-connection.ts';
 
@@ -91,8 +94,8 @@ export class StatementCache {
 	#compiled(template: readonly string[]): Compiled {
 		const known = this.#byTemplate.get(template);
 		if (known !== undefined) return known;
-		const sql = textOf(template);
-		const compiled = this.#byText.get(sql) ?? this.#compile(sql, template.length - 1);
+		const sql = textOf(template, 'sqlite');
+		const compiled = this.#byText.get(sql) ?? this.#compile(template, sql);
 		this.#byText.delete(sql);
 		this.#byText.set(sql, compiled);
 		if (this.#byText.size > hostLimits.cachedStatements) {
@@ -103,26 +106,28 @@ export class StatementCache {
 		return compiled;
 	}
 
-	#compile(sql: string, parameters: number): Compiled {
-		const verb = rejectReservedVerb(sql);
-		const code = withoutLiterals(sql);
+	#compile(template: readonly string[], sql: string): Compiled {
+		rejectReservedVerb(template, 'sqlite');
+		const description = descriptionOf(template, 'sqlite');
+		const marks = codeOf(sql, 'sqlite').filter(
+			({ kind, value }) => kind === 'parameter' && value.startsWith('?'),
+		);
+		const own = marks.filter(({ value, end }) => value !== '?' && sql[end] === ' ').length;
 		// SQLite would take the number of the parameter for a part of the text.
-		if ((code.match(ownParameter)?.length ?? 0) < parameters) {
+		if (own < template.length - 1) {
 			throw new FlotillaError(
 				'FLOTILLA_DATABASE_STATEMENT',
 				'A statement has a parameter inside quotes or a comment. Remove the quotes; for `like`, put the % into the value.',
 			);
 		}
-		const placeholders = code.replaceAll(ownParameter, '').split('?').length - 1;
 		const compiled = this.#connection.prepare(sql);
-		const onlyReads =
-			verb === 'select' || verb === 'values' || (verb === 'with' && !mayWrite.test(sql));
 		return {
 			compiled,
 			sql,
-			resultKind: resultKindOf(compiled, verb, sql),
-			onlyReads,
-			placeholders,
+			resultKind: resultKindOf(compiled, description),
+			// On SQLite, the queries of `with` cannot write.
+			onlyReads: description.verb === 'select',
+			placeholders: marks.length - own,
 		};
 	}
 
@@ -161,24 +166,12 @@ const writing: ReadonlySet<string> = new Set(['insert', 'replace', 'update', 'de
  * Determines the kind of result. SQLite does not report the number of changed rows for statements
  * with `returning`.
  */
-function resultKindOf(compiled: SqliteStatement, verb: string, sql: string): ResultKind {
+function resultKindOf(compiled: SqliteStatement, description: Description): ResultKind {
 	if (compiled.columns().length === 0) return 'changes';
-	if (writing.has(verb)) return 'changed rows';
-	return verb === 'with' && /\breturning\b/i.test(sql) ? 'perhaps changed rows' : 'rows';
-}
-
-function textOf(template: readonly string[]): string {
-	// The space separates the number of the parameter from a following digit.
-	return template.reduce((text, part, index) => `${text}?${index} ${part}`);
-}
-
-/** A statement that begins with `with` and has none of these words is a query. */
-const mayWrite = /\b(?:into|update|delete)\b/i;
-
-const ownParameter = /\?\d+ /g;
-
-function withoutLiterals(sql: string): string {
-	return sql.replaceAll(/'(?:[^']|'')*'|"(?:[^"]|"")*"|--[^\n]*|\/\*[\s\S]*?\*\//g, '');
+	if (writing.has(description.verb)) return 'changed rows';
+	return !description.isUnderstood && description.names.has('returning')
+		? 'perhaps changed rows'
+		: 'rows';
 }
 
 /** Whether a value is a number beyond 2^53 - 1, which only a real column can store. */

@@ -78,7 +78,7 @@ const headRows = rowSource<HeadRow>({
 
 /** A batch has each stream once, because its head is read before it moves again. */
 const movedHeads: BatchKind<HeadRow> = {
-	tables: /flotilla_streams/,
+	tables: ['flotilla_streams'],
 	// Without `where`, SQLite would take `on` for a join condition.
 	write: (rows, dialect) => sql`
 		insert into flotilla_streams (stream, version, hash, at_ms)

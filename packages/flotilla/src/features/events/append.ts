@@ -135,7 +135,7 @@ function selectRows(position: Sql, rows: readonly Appended[], dialect: Dialect):
 }
 
 const newEvents: BatchKind<Appended> = {
-	tables: /flotilla_log/,
+	tables: ['flotilla_log'],
 	write: (rows, dialect) => sql`${intoLog} ${selectRows(pending, rows, dialect)}`,
 	insertLast(rows, dialect) {
 		if (rows.length === 0) return [numbering[dialect]];

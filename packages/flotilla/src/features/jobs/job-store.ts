@@ -110,7 +110,7 @@ const jobRows = rowSource<JobRow>({
 });
 
 const newJobs: BatchKind<JobRow> = {
-	tables: /flotilla_jobs/,
+	tables: ['flotilla_jobs'],
 	write: (rows, dialect) => sql`
 		${intoJobs}
 		select id, service, operation, ordering_key, input, context, idempotency_key, priority, state,

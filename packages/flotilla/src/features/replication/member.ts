@@ -1,6 +1,6 @@
 import type { EmbeddedDatabases } from '../../database/sqlite/sqlite-database.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
-import type { Database } from '../../host/database.ts';
+import type { Database, OpenDatabaseOptions } from '../../host/database.ts';
 import type { Host } from '../../host/host.ts';
 import { addressesServed } from '../../service/app.ts';
 import type { GroupMember, GroupMemberParts } from '../../service/database-group.ts';
@@ -68,13 +68,13 @@ export class Member implements GroupMember {
 	}
 
 	/** Also rejects with `FLOTILLA_DATA_MISMATCH`, if the database has entries of a log that is gone. */
-	async open(name: string): Promise<Database> {
+	async open(name: string, options?: OpenDatabaseOptions): Promise<Database> {
 		const store = await this.#group.stores.open(name);
 		if (store.index > 0 && !(await this.#parts.host.disk.list(this.#logDirectory))?.length) {
 			const message = `Database ${name} has entry ${store.index} of a log that is missing from ${this.#logDirectory}.`;
 			throw new FlotillaError('FLOTILLA_DATA_MISMATCH', message);
 		}
-		return new ReplicatedDatabase(this.#group, store);
+		return new ReplicatedDatabase(this.#group, store, options?.declaration?.groupCommit);
 	}
 
 	/** Waits until this member has caught up with a majority. Throws like `startReplica`. */

@@ -33,7 +33,8 @@ export class ReplicatedDatabase implements Database {
 	readonly #reads = new InFlight<Promise<unknown>>();
 	#isClosed = false;
 
-	constructor(group: Group, store: Store) {
+	/** @param groupCommit See `DatabaseDeclaration`. */
+	constructor(group: Group, store: Store, groupCommit?: boolean) {
 		const { reader: _reader, afterClose: _afterClose, ...file } = store.file;
 		this.name = file.name;
 		this.#group = group;
@@ -47,7 +48,7 @@ export class ReplicatedDatabase implements Database {
 		};
 		const writer = new Recorder(file.writer);
 		const agreement = new Proposer(group, store, writer);
-		this.#writes = new SqliteDatabase({ ...file, writer, agreement });
+		this.#writes = new SqliteDatabase({ ...file, writer, agreement, groupCommit });
 	}
 
 	transaction<T>(work: (session: SqlSession) => Promise<T>, isolation?: Isolation): Promise<T> {

@@ -22,7 +22,7 @@ export function asFence(update: Sql, claim: Claim): Sql {
 const claimRows = rowSource<Claim>({ id: 'text', owner: 'text', epoch: 'bigint' });
 
 const fences: BatchKind<Claim> = {
-	tables: /flotilla_sagas/,
+	tables: ['flotilla_sagas'],
 	isConditional: true,
 	write(claims, dialect) {
 		const rows = claimRows(claims, dialect);

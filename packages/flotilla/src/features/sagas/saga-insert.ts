@@ -79,7 +79,7 @@ const sagaRows = rowSource<SagaRow>({
 });
 
 const newSagas: BatchKind<SagaRow> = {
-	tables: /flotilla_sagas/,
+	tables: ['flotilla_sagas'],
 	write: (rows, dialect) => sql`
 		${intoSagas}
 		select id, operation, input, schema_version, context, depth, idempotency_key, owner, parent, parent_run, input_digest,

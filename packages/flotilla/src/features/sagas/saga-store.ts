@@ -198,7 +198,7 @@ const entryRows = rowSource<EntryRow>({
 });
 
 const journalEntries: BatchKind<EntryRow> = {
-	tables: /flotilla_saga_steps/,
+	tables: ['flotilla_saga_steps'],
 	// Without `where`, SQLite would take `on` for a join condition.
 	write: (rows, dialect) => sql`
 		${intoJournal}

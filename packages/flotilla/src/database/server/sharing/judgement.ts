@@ -1,0 +1,61 @@
+import type { SqlValue } from '../../../host/database.ts';
+import { type Description, noReferences, type References } from '../../../sql/description.ts';
+import { isSqlArray } from '../../postgres-parameters.ts';
+import type { CatalogueObject } from './catalogue-queries.ts';
+import { isPlatformFunction, isShareable, mayMeanNow } from './hazards.ts';
+import { isPlatformTable, type KnownObjects, type Obstacle, type Reach, reachOf } from './reach.ts';
+
+/** The allow-list of verbs. */
+const SHAREABLE_VERBS = ['select', 'insert', 'update', 'delete', 'merge'];
+
+/** The types and operators in the platform's own statements. */
+const PLAIN_TYPES = ['text', 'int4', 'int8', 'float8', 'numeric', 'bool', 'bytea', 'json', 'jsonb'];
+const PLAIN_OPERATORS = '= <> < <= > >= + - * / % || & ~~ !~~ -> ->>'.split(' ');
+
+/** Finds all that a statement can reach, as far as the catalogue is known. Pure. */
+export function judge(description: Description, label: string, known: KnownObjects): Reach {
+	if (!description.isUnderstood) {
+		const obstacles: Obstacle[] = [{ hazard: 'unknown', object: label }];
+		return { obstacles, objects: new Set(), missing: [] };
+	}
+	const reach = reachOf(description, label, isSelfContained(description) ? nothing : known);
+	if (!SHAREABLE_VERBS.includes(description.verb))
+		reach.obstacles.unshift({ hazard: 'transaction', object: label });
+	return reach;
+}
+
+/** Finds all that any statement on a table can reach. Pure. */
+export function judgeTable(name: string, known: KnownObjects): Reach {
+	const tables = (['read', 'insert', 'update', 'delete'] as const).map((access) => ({
+		schema: undefined,
+		name,
+		access,
+		usesDefaults: access === 'insert',
+		givenColumns: [],
+	}));
+	return reachOf({ ...noReferences(), tables }, name, known);
+}
+
+/** Whether a parameter may be read as the time of the transaction. */
+export function mayHoldNow(value: SqlValue): boolean {
+	if (typeof value === 'string') return mayMeanNow(value);
+	if (typeof value !== 'object' || value === null) return false;
+	if ('json' in value) return mayMeanNow(value.json);
+	return isSqlArray(value) && value.array.some(mayHoldNow);
+}
+
+/** Whether a statement uses only the platform's tables, and parts of the server that need no lookup. */
+export function isSelfContained({ tables, functions, types, operators }: References): boolean {
+	return (
+		tables.every(isPlatformTable) &&
+		functions.every(
+			(call) => call.schema === undefined && (isShareable(call) || isPlatformFunction(call)),
+		) &&
+		types.every(({ schema, name }) => schema === undefined && PLAIN_TYPES.includes(name)) &&
+		operators.every(({ schema, name }) => schema === undefined && PLAIN_OPERATORS.includes(name))
+	);
+}
+
+function nothing(): readonly CatalogueObject[] {
+	return [];
+}

@@ -22,6 +22,9 @@ const parts = {
 	postgres: ['shop', 'checkout', 'receipts', 'wallets'].map(
 		(name) => `${sim} examples/shop/app/src/${name}.sim.ts --engine postgres --random --seeds 10`,
 	),
+	sharing: [
+		'scripts/engines.mjs postgres -- env FLOTILLA_FULL=1 FLOTILLA_SEED=random node scripts/test.mjs tests/sharing/differential tests/sql/',
+	],
 	orms: ['tests/soak/orms.ts'],
 	release: ['scripts/engines.mjs node-24 buildah release-tools -- node tests/release/rehearsal.ts'],
 	everything: ['scripts/engines.mjs postgres -- node tests/soak/everything.ts'],

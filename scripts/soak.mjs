@@ -23,7 +23,7 @@ const parts = {
 		(name) => `${sim} examples/shop/app/src/${name}.sim.ts --engine postgres --random --seeds 10`,
 	),
 	sharing: [
-		'scripts/engines.mjs postgres -- env FLOTILLA_FULL=1 FLOTILLA_SEED=random node scripts/test.mjs tests/sharing/differential tests/sql/',
+		'scripts/engines.mjs postgres -- env FLOTILLA_SEED=random node scripts/test.mjs --full tests/sharing/differential tests/sql/',
 	],
 	orms: ['tests/soak/orms.ts'],
 	release: ['scripts/engines.mjs node-24 buildah release-tools -- node tests/release/rehearsal.ts'],
@@ -37,7 +37,7 @@ if (part !== undefined && !Object.hasOwn(parts, part)) {
 }
 const names =
 	part === undefined
-		? ['tests', 'cores', 'replicated', 'simulations', 'states', 'benchmarks', 'orms']
+		? ['tests', 'cores', 'sharing', 'replicated', 'simulations', 'states', 'benchmarks', 'orms']
 		: [part];
 for (const command of names.flatMap((name) => parts[name])) {
 	const code = await runCommand(['node', ...command.split(' '), ...options]);

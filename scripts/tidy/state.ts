@@ -22,8 +22,10 @@ const ALLOWED: Readonly<Record<string, string>> = {
 		'a pure function of a schema, kept',
 	'packages/flotilla/src/database/sql-templates.ts templates':
 		'a pure function of a template, kept',
-	'packages/flotilla/src/database/server/statement-traits.ts known':
-		'a pure function of a template, kept',
+	'packages/flotilla/src/database/session-state.ts readings': 'a pure function of a template, kept',
+	'packages/flotilla/src/database/server/sharing/reach.ts parsedCode':
+		'a pure function of stored code, kept',
+	'packages/flotilla/src/sql/tokens.ts phrases': 'a pure function of a phrase, kept',
 	'packages/flotilla/src/database/sql.ts listStrings': 'a pure function of a length, kept',
 	'packages/flotilla/src/database/migration-steps.ts knownTexts':
 		'a pure function of a migration, kept',

@@ -125,7 +125,7 @@ async function outcomeOf(
 	schema: Schema,
 	responses: readonly Response[],
 ): Promise<string[]> {
-	// What a failing program has seen never leaves it.
+	// The response of a failing program is only its error.
 	const lines = responses.map(({ turn, seen, error }) => JSON.stringify([turn, error ?? seen]));
 	for (const table of ['turns', ...schema.queries.map((_, index) => `t${index}`)]) {
 		const { rows } = await client.query(
@@ -236,7 +236,7 @@ for (let from = 0; from < eachOnce.length; from += 3) {
 
 test('generated programs over generated schemas give the same responses and rows as one by one', {
 	skip,
-	timeout: Infinity,
+	timeout: 3_600_000,
 }, async () => {
 	let shared = 0;
 	const property = fc.asyncProperty(

@@ -15,7 +15,7 @@ const appended = (isLocal: boolean): string =>
 /** Values that differ between runs look like a time, or like `id:7`. The comparison numbers them. */
 export const SOURCES = {
 	constant: { value: "'plain'::text" },
-	sequence: { value: "'id:9000' || nextval('numbers#')", objects: 'create sequence numbers#;' },
+	sequence: { value: "'id:9000#' || nextval('numbers#')", objects: 'create sequence numbers#;' },
 	clock: { value: 'left(clock_timestamp()::text, 2)' },
 	now: { value: 'now()::text' },
 	currentTimestamp: { value: 'current_timestamp::text' },

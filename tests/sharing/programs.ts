@@ -42,7 +42,7 @@ export interface Driver {
 	savepoint(action: 'create' | 'release' | 'rollback'): Promise<unknown>;
 }
 
-/** What the last run of a program has seen. */
+/** The results that the last run of a program has seen. */
 export interface Trace {
 	/** Its place in the order of commits. One that fails stands before the program that commits with the same number. */
 	turn: number;

@@ -1,4 +1,4 @@
-// What a statement names, according to PostgreSQL's own parser.
+// Lists the names in a statement, according to PostgreSQL's own parser.
 import type { Description } from 'flotilla/engine';
 import { loadModule, parseSync } from 'libpg-query';
 
@@ -85,7 +85,7 @@ function summary(verb: string, sets: Sets): Summary {
 	return { verb, ...Object.fromEntries(lists) };
 }
 
-/** Of a string, only the word that means the time of the transaction matters. */
+/** Only one word in a string matters: the one that means the time of the transaction. */
 function addWords(sets: Sets, text: string): void {
 	if (/\bnow\b/.test(text)) sets.strings.add('now');
 }

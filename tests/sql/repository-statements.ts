@@ -10,7 +10,7 @@ const root = join(import.meta.dirname, '../..');
 const BEGINNING =
 	/([`'"])\s*(?:select|insert|update|delete|with|values|merge|call|declare|create)\s/gi;
 
-/** What may stand for a `${}`: a value, a name, or a piece that is left out. */
+/** A `${}` may be a value, a name, or a piece that is left out. */
 const FILLINGS = ['$1 ', 'x', ''];
 const MIXED_HOLES_MAX = 4;
 

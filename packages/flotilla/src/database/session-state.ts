@@ -33,7 +33,7 @@ const rules: readonly (readonly [
 	[(tokens) => hasPhrase(tokens, 'cursor with hold'), 'A cursor `with hold`', 'Use `t.pages`'],
 ];
 
-/** What the text of a statement shows about its effect on the session. */
+/** The effect of a statement on the session, as far as its text shows it. */
 interface Reading {
 	/** Why it is rejected. */
 	readonly problem: string | undefined;

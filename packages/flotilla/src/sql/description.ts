@@ -32,7 +32,7 @@ export interface References {
 	readonly strings: string[];
 }
 
-/** What a statement does, as far as its text shows. */
+/** The meaning of a statement, as far as its text shows it. */
 export type Description = Understood | NotUnderstood;
 
 export interface Understood extends References {

@@ -7,7 +7,7 @@ import { readElementType, readIntervalFields, readType } from './type-names.ts';
 /** Where the value of an expression comes from. The server rounds a `numeric` quotient to an arbitrary number of digits. */
 export type Origin = 'constant' | 'quotient' | 'other';
 
-const AVERAGES = new Set([
+const AVERAGES: ReadonlySet<string> = new Set([
 	'avg',
 	'stddev',
 	'stddev_pop',
@@ -18,13 +18,13 @@ const AVERAGES = new Set([
 ]);
 
 /** Their result is as inexact as their first argument. */
-const KEEPS_QUOTIENT = new Set(
+const KEEPS_QUOTIENT: ReadonlySet<string> = new Set(
 	`abs ceil ceiling exp first_value floor lag last_value lead ln log log10 max min mod nth_value pow power round sqrt sum
 	trim_scale trunc`.split(/\s+/),
 );
 
 /** Functions without parentheses. */
-const VALUE_FUNCTIONS = new Set(
+const VALUE_FUNCTIONS: ReadonlySet<string> = new Set(
 	`current_catalog current_date current_role current_schema current_time current_timestamp current_user localtime
 	localtimestamp session_user system_user user`.split(/\s+/),
 );

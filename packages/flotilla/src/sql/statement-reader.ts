@@ -8,7 +8,7 @@ import {
 } from './expression-reader.ts';
 import { isSyntax } from './tokens.ts';
 
-/** What a statement returns. */
+/** The verb and the result of a statement. */
 export interface Shape {
 	readonly verb: string;
 	/** The origins of its columns, up to the first `*`; `undefined` if it returns no rows. */

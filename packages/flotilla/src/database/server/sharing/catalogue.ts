@@ -13,7 +13,7 @@ const NAMES_MAX = 50_000;
 
 const schemas: ObjectName = { kind: 'schemas', name: '' };
 
-/** What this process has read of a database's catalogue. A changed schema gets a new one. */
+/** The part of a database's catalogue that this process has read. A changed schema gets a new one. */
 export class Catalogue {
 	readonly #ask: (statement: SqlStatement) => Promise<SqlResult>;
 	readonly #byName = new Map<string, readonly CatalogueObject[]>();

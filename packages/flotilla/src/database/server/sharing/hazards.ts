@@ -99,7 +99,7 @@ export function isSystemColumn(name: string): boolean {
 	return SYSTEM_COLUMNS.has(name);
 }
 
-/** What a hazard means, and what to do about it. */
+/** The meaning of each hazard for operators, and its remedy. */
 export const hazardWords: Readonly<
 	Record<Hazard, { readonly reason: string; readonly remedy: string }>
 > = {

@@ -36,7 +36,7 @@ export class Step {
 	isScript = false;
 	/** For a BEGIN: whether its transaction may write. */
 	mayWrite: boolean | undefined;
-	/** Whether it fails only on a server that accepts no writes. */
+	/** Whether it checks that the server accepts writes, and is still the same one. */
 	isCheck = false;
 	/** The result columns, shared with the prepared statement. */
 	description: Description = UNDESCRIBED;
@@ -397,7 +397,6 @@ export class Pipeline {
 		this.#isSubmitted = this.#isPinned;
 		const { steps, error } = flight;
 		if (this.#showsReadOnly(flight)) this.#landReadOnly(flight);
-		else if (error !== undefined && isOtherRun(error)) this.#landElsewhere(flight, error);
 		else if (error !== undefined) this.#landFailed(flight, error, status);
 		else {
 			if (flight.endsWithDescribe) this.#queue.unshift(steps.pop() as Step);
@@ -414,21 +413,14 @@ export class Pipeline {
 	}
 
 	/** Transactions that have committed keep their results. Reads fail too, because another server may have newer rows. */
-	#landReadOnly({ steps, completed }: Flight): void {
+	#landReadOnly({ steps, completed, error: cause }: Flight): void {
 		const last = steps.slice(0, completed).findLastIndex(({ role }) => role === 'commit');
-		const error = onStandby(this.#options.name);
+		const { name } = this.#options;
+		const error = cause && isOtherRun(cause) ? connectionError(name, cause) : onStandby(name);
 		for (const [index, step] of [...steps, ...this.#queue.splice(0)].entries())
 			this.#finish(step, index <= last ? undefined : error);
 		this.lose(error);
 		this.#options.onReadOnly();
-	}
-
-	/** The failed step begins its transaction, so nothing from there on has taken effect. */
-	#landElsewhere({ steps, completed }: Flight, cause: Error): void {
-		const error = connectionError(this.#options.name, cause);
-		for (const [index, step] of steps.entries())
-			this.#finish(step, index < completed ? undefined : error);
-		this.lose(cause);
 	}
 
 	#landFailed({ steps, parsing, completed }: Flight, cause: Error, status: string): void {

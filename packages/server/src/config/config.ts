@@ -38,7 +38,7 @@ export interface Config {
 	readonly dataDir?: string | undefined;
 	/** The data directory of the whole app, if several processes on this machine run parts of it. It holds the SQLite databases. `flotilla up` sets it. */
 	readonly appDir?: string | undefined;
-	/** A PostgreSQL server to use instead of embedded SQLite. Needs `@flotilla/postgres`; with a URL, the databases are named `APP_SERVICE`. A file is read and a function is called for each new connection, so that credentials can rotate. Do not pass a password by flag, where other users can read it. Variable: `FLOTILLA_DATABASE`. */
+	/** A PostgreSQL server to use instead of embedded SQLite. Needs `@flotilla/postgres`; with a URL, the databases or schemas are named `APP_SERVICE`. A file is read and a function is called for each new connection, so that credentials can rotate. Do not pass a password by flag, where other users can read it. Variable: `FLOTILLA_DATABASE`. */
 	readonly databases?: string | ((service: string) => string | Promise<string>) | NonNullable<RunOptions['databases']> | undefined;
 	/** The name of this process in a group that replicates its databases. Excludes `databases`. Variable: `FLOTILLA_MEMBER`. */
 	readonly member?: string | undefined;

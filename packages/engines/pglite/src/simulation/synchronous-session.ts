@@ -4,7 +4,7 @@ import {
 	type StatementResponse,
 	toParameter,
 } from '@flotilla/postgres/protocol';
-import type { SqlValue } from 'flotilla/engine';
+import { describe, type SqlValue } from 'flotilla/engine';
 import { type DatabaseError, serialize } from 'pg-protocol';
 import type {
 	CommandCompleteMessage,
@@ -17,7 +17,7 @@ import { Parser } from 'pg-protocol/dist/parser.js';
 import type { Backend } from './backend.ts';
 
 /** The statements that are worth preparing. The columns of others, such as FETCH, may differ each time. */
-const PLANNED = /^\s*(?:select|insert|update|delete|merge|with)\b/i;
+const PLANNED = ['select', 'insert', 'update', 'delete', 'merge', 'with'];
 const PREPARED_MAX = 2_000;
 
 /** Ends a COPY that asks for input. The server ignores it at other times. */
@@ -77,7 +77,7 @@ export class SynchronousSession {
 		const key = `${declaredTypes} ${text}`;
 		const known = this.#prepared.get(key);
 		if (known !== undefined) return known;
-		const isKept = PLANNED.test(text) && this.#names < PREPARED_MAX;
+		const isKept = PLANNED.includes(describe(text, 'postgres').verb) && this.#names < PREPARED_MAX;
 		const name = isKept ? `s${this.#names++}` : '';
 		const { columns, parameterTypes } = this.#exchange(
 			Buffer.concat([

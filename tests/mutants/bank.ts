@@ -57,7 +57,6 @@ export const bank: readonly Mutant[] = [
 	...consistencyBugs,
 	...blindBugs,
 	...sagaBugs,
-	...rewindBugs,
 	...stallBugs,
 	...tenantBugs,
 	...groupBugs,
@@ -852,4 +851,5 @@ export const bank: readonly Mutant[] = [
 		changes: [['			schemaVersion,\n', '']],
 		simulations: [units],
 	},
+	...rewindBugs,
 ];

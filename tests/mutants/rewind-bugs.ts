@@ -6,10 +6,17 @@ const simulations = ['nothing later is lost when a database goes back in time'];
 /** Bugs that show only when a database has lost commits. */
 export const rewindBugs: readonly Mutant[] = [
 	{
-		name: 'rewind: reader keeps its position',
-		story: 'A log only grows, so a reader continues where it was after it has reconnected.',
-		file: `${directory}/events/log-dispatcher.ts`,
-		changes: [['database.continuity?.onBreak(() => this.#forgetQueues());', '']],
+		name: 'rewind: any server is the same one',
+		story: 'A log only grows, so a process continues where it was after it has reconnected.',
+		file: 'packages/flotilla/src/database/server/server-continuity.ts',
+		changes: [['if (former.id === id) return former;', 'if (this.breaks === 0) return former;']],
+		simulations,
+	},
+	{
+		name: 'rewind: reader saves a lost position',
+		story: 'Its claim is still stored, so a reader may save its cursor before it starts again.',
+		file: `${directory}/events/reader-queue.ts`,
+		changes: [['continuity?.breaks !== this.#breaks', 'continuity?.breaks === -1 && this.#breaks']],
 		simulations,
 	},
 	{

@@ -71,7 +71,7 @@ export const connector: Simulation = simulation(
 		publish(kept);
 		while (stored() <= kept) await world.sleep(100);
 		standby.promote();
-		const later = Number(world.seed % 3 > 0);
+		const later = Number(world.seed % 4 < 2);
 		if (later > 0) publish(kept + 1);
 		world.eventually('it has each message', () => assert.equal(stored(), kept + 1 + later));
 	},

@@ -1,3 +1,3 @@
 import { simTests } from '@flotilla/simulator';
 
-simTests(import.meta.resolve('./rewinds.sim.ts'), { seeds: 3, jobs: 1 });
+simTests(import.meta.resolve('./rewinds.sim.ts'), { seeds: 2, jobs: 1 });

@@ -1,7 +1,7 @@
 import { contract, stream } from 'flotilla';
 import { z } from 'zod';
 
-export const Order = z.object({ id: z.string(), customer: z.string() });
+const Order = z.object({ id: z.string(), customer: z.string() });
 const Ids = z.array(z.string());
 const After = z.object({ after: z.string().optional() });
 

@@ -22,7 +22,7 @@ export interface Mark {
 	readonly epoch: string | undefined;
 }
 
-/** What a log says about a part of itself. */
+/** The bounds of a log, and the epochs of a part of it. */
 export interface LogExtent {
 	/** No event at this position or after it has been deleted. The oldest event may come later, after a gap. */
 	readonly first: number;

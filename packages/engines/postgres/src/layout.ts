@@ -21,7 +21,7 @@ export interface Candidates {
 	schemasIn(place: Place): PlatformSchemas;
 }
 
-/** What a place has of a service. The higher value wins. */
+/** The content of a place. The higher value wins. */
 const contents = { nothing: 0, incompleteRestore: 1, movedAway: 2, data: 3 } as const;
 
 /**

@@ -22,8 +22,8 @@ export function fitsReal(text: string): boolean {
 }
 
 /**
- * Prints a positive `real` as the server does: with the fewest digits that are nearer to it than to its neighbours. Of two such
- * decimals it takes the nearer one, and then the even one.
+ * Prints a positive `real` as the server does: with the fewest digits that are nearer to it than to its neighbours. It takes
+ * the nearer of two such decimals, and then the even one.
  */
 function printed(bits: number): string {
 	const biased = bits >>> FRACTION_BITS;

@@ -1,4 +1,4 @@
-// The steps of sagas that share a commit on PostgreSQL also share the statement that checks their owners.
+// The steps of sagas that share a commit on PostgreSQL each check their owner, without a round trip each.
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { test } from 'node:test';
@@ -41,15 +41,16 @@ function writeStep(session: SqlSession, step: string, claim: Claim): Promise<voi
 	return writeSaga({ run: runTag(session) }, claim, { entries: [entry], taken: [], now: sql`1` });
 }
 
-test('concurrent steps take fewer statements than there are steps', { skip }, async () => {
+test('concurrent steps take fewer round trips than there are steps', { skip }, async () => {
 	await using opened = new AsyncDisposableStack();
 	const { proxy, step } = await open(opened);
 	const round = (name: string) => Promise.all(claims.map((claim) => step(name, claim)));
-	await round('opens the connections');
-	const before = proxy.traffic().statements;
+	// After these, a group predicts that each step still owns its saga.
+	for (let count = 0; count < 5; count++) await round(`first ${count}`);
+	const before = proxy.traffic().roundTrips;
 	for (let count = 0; count < 10; count++) await round(`step ${count}`);
-	const each = (proxy.traffic().statements - before) / (10 * claims.length);
-	assert.ok(each < 1, `${each} statements for each step`);
+	const each = (proxy.traffic().roundTrips - before) / (10 * claims.length);
+	assert.ok(each < 1, `${each} round trips for each step`);
 });
 
 const losses: Readonly<Record<string, Claim>> = {
@@ -88,11 +89,10 @@ test('a step reads one saga, although the table was small when the server made i
 	for (let count = 0; count < 10; count++) await step(`step ${count}`, claim);
 	await script(sagas(claims.length + 1, 5_000));
 	const rowsRead = await database.transaction(async (session) => {
-		// The query of the table in this statement makes the engine write the batch.
 		const count = async () => {
 			const { rows } = await session.query(sql`
 				select seq_tup_read + idx_tup_fetch as n from pg_stat_xact_user_tables
-				where relid = cast('flotilla_sagas' as regclass) and not exists (select from flotilla_sagas where false)`);
+				where relid = cast('flotilla_sagas' as regclass)`);
 			return Number(rows[0]?.n);
 		};
 		const before = await count();

@@ -8,13 +8,6 @@ const seats = ['the last seat is sold once'];
 /** Bugs in group commit on a database server, and in the delivery that instances share. */
 export const groupBugs: readonly Mutant[] = [
 	{
-		name: 'group: a function that threw keeps its writes',
-		story: 'Every member has a savepoint, so the group may commit after one has thrown.',
-		file: `${server}/transaction-group.ts`,
-		changes: [["if (run.undo === 'group') {", 'if (false) {']],
-		simulations: tallies,
-	},
-	{
 		name: 'group: no return to the savepoint',
 		story: 'Releasing a savepoint discards what came after it.',
 		file: `${server}/transaction-group.ts`,

@@ -161,10 +161,15 @@ describe('PgBouncer', { skip, concurrency: true }, () => {
 			current_setting('transaction_read_only') as read_only, current_setting('transaction_isolation') as isolation,
 			(select count(*)::int from pg_prepared_statements where statement ~ '^(begin|commit)') as prepared,
 			(select count(*)::int from pg_listening_channels()) as channels`;
+		const statement = { strings: [state], values: [] };
 		await runAsAdministrator(url, "set search_path = 'other'; set statement_timeout = '1h'");
 		const before = await runAsAdministrator(url, state);
 		await database.exclusive((t) => t.script('create table notes (text text)'));
-		const statement = { strings: [state], values: [] };
+		assert.deepEqual([...(await runAsAdministrator(url, state))], [...before]);
+		// Until the names of a statement are looked up, the session is reset after it.
+		await database.snapshot((t) => t.query(statement));
+		await database.sharingObstacles?.();
+		await runAsAdministrator(url, "set search_path = 'other'; set statement_timeout = '1h'");
 		for (let times = 0; times < 3; times++) {
 			const { rows } = await database.snapshot((t) => t.query(statement));
 			assert.partialDeepStrictEqual(rows[0], {

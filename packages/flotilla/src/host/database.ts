@@ -302,17 +302,12 @@ export interface BatchedRows<Row = unknown> {
 	readonly key?: string;
 }
 
-/** A table whose rows can be batched. The original statement reports one change, so a batch must fail on a duplicate, or be conditional. */
+/** A table whose rows can be batched. The original statement reports one change, so a batch must fail on a duplicate. */
 export interface BatchKind<Row = unknown> {
 	/** The rows are written before any statement that names one of these. */
 	readonly tables: readonly string[];
 	/** Inserts or updates rows. */
 	write(rows: readonly Row[], dialect: Dialect): SqlStatement;
-	/**
-	 * Whether `write` skips the rows that do not meet a condition. The engine then commits only if it has changed as many rows
-	 * as it got, and otherwise runs the functions again with their original statements.
-	 */
-	readonly isConditional?: boolean;
 	/**
 	 * Replaces `write` directly before the COMMIT, after all other kinds, even if no rows are left. Such a kind is always
 	 * batched. A prepared transaction uses `write`.

@@ -13,8 +13,6 @@ import { byteBatches } from '../byte-batches.ts';
 export interface BatchWrite {
 	readonly statement: SqlStatement;
 	readonly onResult?: (result: SqlResult) => void;
-	/** The number of rows that it must change, or else the transaction must not commit. */
-	readonly requiredChanges?: number | undefined;
 }
 
 interface Entry {
@@ -101,13 +99,6 @@ export class DeferredRows {
 		return needed.length === 0 ? noWrites : this.#write(kindsOf(needed));
 	}
 
-	/** The writes whose results decide whether the transaction may commit. They come before all others that are left. */
-	conditional(): readonly BatchWrite[] {
-		return this.#kinds.some(isConditional)
-			? this.#write(this.#kinds.filter(isConditional))
-			: noWrites;
-	}
-
 	/** The writes that must precede PREPARE TRANSACTION. */
 	beforePrepare(): readonly BatchWrite[] {
 		return this.#write(this.#kinds);
@@ -126,10 +117,8 @@ export class DeferredRows {
 	#write(kinds: readonly BatchKind[]): BatchWrite[] {
 		const writes: BatchWrite[] = [];
 		for (const kind of kinds) {
-			for (const rows of this.#take(kind)) {
-				const requiredChanges = kind.isConditional ? rows.length : undefined;
-				writes.push({ statement: kind.write(rows, this.#dialect), requiredChanges });
-			}
+			for (const rows of this.#take(kind))
+				writes.push({ statement: kind.write(rows, this.#dialect) });
 		}
 		return writes;
 	}
@@ -157,10 +146,6 @@ export class DeferredRows {
 		const batches = byteBatches(taken, ({ bytes }) => bytes);
 		return batches.map((entries) => entries.flatMap(({ batch }) => batch.rows));
 	}
-}
-
-function isConditional(kind: BatchKind): boolean {
-	return kind.isConditional === true;
 }
 
 function kindsOf(entries: readonly Entry[]): BatchKind[] {

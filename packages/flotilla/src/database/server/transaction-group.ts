@@ -9,7 +9,6 @@ import type {
 	SqlStatement,
 } from '../../host/database.ts';
 import type { Host } from '../../host/host.ts';
-import { descriptionOf } from '../../sql/describe.ts';
 import type { ExternalAwaitDetector } from '../external-await.ts';
 import { databaseLimits } from '../limits.ts';
 import { rejectUnportableValues } from '../portable-statement.ts';
@@ -35,7 +34,6 @@ import type { WriteHistory } from './write-history.ts';
 const oneChange: SqlResult = { rows: [], changes: 1 };
 const ofBatch: Origin = { member: undefined, wasAssumed: true };
 const ofGroup: Origin = { member: undefined, wasAssumed: false };
-const WRITING_VERBS = ['insert', 'update', 'delete'];
 
 /** A transaction that runs in a group. */
 export interface Member {
@@ -70,16 +68,10 @@ interface MemberRun {
 	readonly startMs: number;
 	/** The writes that it has waited for. */
 	readonly awaited: SqlStatement['strings'][];
-	/**
-	 * The rollback that undoes its statements: to its savepoint, of the transaction that it has begun, or of the whole
-	 * group. `undefined` before its first statement.
-	 */
-	undo: 'savepoint' | 'transaction' | 'group' | undefined;
+	/** The rollback that undoes its statements: to its savepoint, or of the transaction that it has begun. `undefined` before the first. */
+	undo: 'savepoint' | 'transaction' | undefined;
 	/** Its first statement on tables of the service. */
 	first: SqlStatement['strings'] | undefined;
-	firstWrite: SqlStatement['strings'] | undefined;
-	/** Whether its function has made savepoints, which would end with that of the member. */
-	hasNested: boolean;
 	hasReturned: boolean;
 	isUndone: boolean;
 	/** Replaces the outcome of its function. */
@@ -88,7 +80,7 @@ interface MemberRun {
 
 /**
  * Runs transactions one after another in one transaction of the server, and commits them together. It assumes that what has
- * succeeded lately will succeed again: a function does not wait for such a write, and needs no savepoint from there on.
+ * succeeded lately will succeed again: a function does not wait for such a write.
  * The rows of the platform are written once for all. If an assumption turns out wrong, functions run again.
  *
  * Invariants:
@@ -144,8 +136,6 @@ export class TransactionGroup {
 			awaited: [],
 			undo: undefined,
 			first: undefined,
-			firstWrite: undefined,
-			hasNested: false,
 			hasReturned: false,
 			isUndone: false,
 			verdict: undefined,
@@ -168,7 +158,6 @@ export class TransactionGroup {
 		if (type !== 'returned' || run.verdict !== undefined) return this.#undo(run, early);
 		if (run.undo === 'savepoint') this.#connection.releaseSavepoint();
 		if (run.first !== undefined) history.metNoObstacle(run.first);
-		if (run.firstWrite !== undefined) history.functionSucceeded(run.firstWrite);
 		for (const template of run.awaited) history.succeeded(template);
 	}
 
@@ -196,7 +185,6 @@ export class TransactionGroup {
 	async #commit(preparedAs: string | undefined): Promise<Failure | undefined> {
 		const { clock, history } = this.#parts;
 		const connection = this.#connection;
-		if (connection.failure === undefined) this.#write(this.#rows.conditional());
 		if (this.#hasPredicted) await connection.settled();
 		if (connection.failure !== undefined) {
 			await connection.rollBack();
@@ -253,12 +241,6 @@ export class TransactionGroup {
 		if (outcome?.type === 'awaited-outside' && !mayBeMisled) run.verdict ??= outcome;
 		const isOwn = failure?.member === run.index && !isConflict(failure.error) && !connection.isLost;
 		if (failure !== undefined && !isOwn) return;
-		if (run.firstWrite !== undefined && !run.member.isTrial)
-			this.#parts.history.functionFailed(run.firstWrite);
-		if (run.undo === 'group') {
-			connection.failure ??= wrongAssumption(run, 'had no savepoint');
-			return;
-		}
 		if (failure !== undefined) {
 			run.verdict ??= verdictAfterOwnFailure(failure, {
 				isShared: this.#isShared,
@@ -284,7 +266,7 @@ export class TransactionGroup {
 		if (this.#isShared && (this.#isOverdue(run) || !this.#mayShare(run, statement))) {
 			throw interrupt(run, 'alone');
 		}
-		this.#protect(run, statement);
+		this.#protect(run);
 		if (savepoint !== undefined) return this.#nest(run, statement, savepoint);
 		this.#write(this.#rows.before(statement));
 		if (expectedRow !== undefined) return this.#executeExpected(run, statement, expectedRow);
@@ -311,7 +293,6 @@ export class TransactionGroup {
 		savepoint: SavepointOperation,
 	): Promise<SqlResult> {
 		const connection = this.#connection;
-		run.hasNested = true;
 		if (savepoint.action === 'rollback') {
 			await connection.settled();
 			const { failure } = connection;
@@ -369,24 +350,11 @@ export class TransactionGroup {
 		return this.#isShared && this.#mayAssume(run);
 	}
 
-	/** Makes the statements of a member undoable. Reads always are, because their savepoint costs little. */
-	#protect(run: MemberRun, { strings, isWrite }: SqlStatement): void {
-		const isFirstWrite =
-			run.firstWrite === undefined &&
-			(isWrite === true ||
-				WRITING_VERBS.includes(descriptionOf(strings, this.#parts.dialect).verb));
-		if (isFirstWrite) run.firstWrite = strings;
-		if (!this.#connection.isOpen) run.undo = 'transaction';
-		if (run.undo === 'transaction') return;
-		const { isCautious, isTrial } = run.member;
-		const isOrdinary = !isCautious && !isTrial && !run.hasNested;
-		if (isFirstWrite && isOrdinary && !this.#parts.history.needsSavepoint(strings)) {
-			if (run.undo === 'savepoint') this.#connection.releaseSavepoint();
-			run.undo = 'group';
-		} else if (run.undo === undefined) {
-			this.#connection.savepoint();
-			run.undo = 'savepoint';
-		}
+	/** Makes the statements of a member undoable. */
+	#protect(run: MemberRun): void {
+		if (run.undo !== undefined) return;
+		run.undo = this.#connection.isOpen ? 'savepoint' : 'transaction';
+		if (run.undo === 'savepoint') this.#connection.savepoint();
 	}
 
 	#isOverdue({ startMs }: MemberRun): boolean {
@@ -446,7 +414,7 @@ export class TransactionGroup {
 	#predict(run: MemberRun, statement: SqlStatement, check: (result: SqlResult) => boolean): void {
 		this.#hasPredicted = true;
 		this.#sendAhead(run, statement, (result) => {
-			if (!check(result)) this.#connection.fail(wrongAssumption(run, 'got an unusual result'));
+			if (!check(result)) this.#connection.fail(unusualResult(run));
 		});
 	}
 
@@ -462,18 +430,8 @@ export class TransactionGroup {
 	}
 
 	#write(writes: readonly BatchWrite[]): void {
-		for (const { statement, onResult, requiredChanges } of writes) {
-			const check = requiredChanges === undefined ? undefined : this.#require(requiredChanges);
-			void this.#connection.execute(statement, ofBatch, check ?? onResult);
-		}
-	}
-
-	/** Returns the check of a conditional batch. Which of its rows was skipped shows when each function waits for its own statement. */
-	#require(changes: number): (result: SqlResult) => void {
-		this.#hasPredicted = true;
-		return (result) => {
-			if (result.changes !== changes) this.#connection.fail({ error: skippedRow(), ...ofBatch });
-		};
+		for (const { statement, onResult } of writes)
+			void this.#connection.execute(statement, ofBatch, onResult);
 	}
 }
 
@@ -493,20 +451,12 @@ function interrupt(run: MemberRun, rerun: Rerun): FlotillaError {
 }
 
 /** No caller gets its error, because the function runs again. */
-function wrongAssumption({ index }: MemberRun, problem: string): Failure {
+function unusualResult({ index }: MemberRun): Failure {
 	const error = new FlotillaError(
 		'FLOTILLA_DATABASE_STATEMENT',
-		`A transaction in a group ${problem}.`,
+		'A transaction in a group got an unusual result.',
 	);
 	return { error, member: index, wasAssumed: true };
-}
-
-/** No caller gets this error either. */
-function skippedRow(): FlotillaError {
-	return new FlotillaError(
-		'FLOTILLA_DATABASE_STATEMENT',
-		'A row of a batch did not meet its condition.',
-	);
 }
 
 function unknownChanges(): FlotillaError {

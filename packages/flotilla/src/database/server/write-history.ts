@@ -6,10 +6,6 @@ type Template = SqlStatement['strings'];
 const successesAfterFailure = 32;
 /** How often in a row a write must change the same number of rows, or return the expected row, before that is predicted. */
 const equalResults = 128;
-/** How many functions must succeed after a write before it needs no savepoint: at first, and after one has failed. */
-const successesAtFirst = 16;
-const successesAfterUndo = 1_000;
-
 /** The most functions that run alone at once, before one tries a group again. */
 const skipsMax = 255;
 
@@ -18,8 +14,6 @@ class Past {
 	/** Whether a caller has ever read its `changes`. */
 	isRead = false;
 	owedSuccesses = 1;
-	/** The same for the functions whose first write it is. */
-	owedByFunctions = successesAtFirst;
 	changes = 0;
 	equalResults = 0;
 	expectedResults = 0;
@@ -30,8 +24,8 @@ class Past {
 
 /**
  * Predicts which writes their functions need not wait for: those that have succeeded lately, and whose `changes` nobody
- * reads or that always have the same. Also predicts which functions will not fail after their first write: a savepoint with
- * a write costs the server a transaction id. A wrong prediction only makes functions run again.
+ * reads or that always have the same. Also predicts which functions will have to run alone.
+ * A wrong prediction only makes functions run again.
  */
 export class WriteHistory {
 	readonly #pasts = new WeakMap<Template, Past>();
@@ -51,10 +45,6 @@ export class WriteHistory {
 	/** Whether the write has always returned its `expectedRow` lately. */
 	returnsExpected(template: Template): boolean {
 		return this.#pastOf(template).expectedResults >= equalResults;
-	}
-
-	needsSavepoint(firstWrite: Template): boolean {
-		return this.#pastOf(firstWrite).owedByFunctions > 0;
 	}
 
 	/** Called with the result of a write. */
@@ -85,15 +75,6 @@ export class WriteHistory {
 
 	wasRead(template: Template): void {
 		this.#pastOf(template).isRead = true;
-	}
-
-	functionSucceeded(firstWrite: Template): void {
-		const past = this.#pastOf(firstWrite);
-		past.owedByFunctions = Math.max(0, past.owedByFunctions - 1);
-	}
-
-	functionFailed(firstWrite: Template): void {
-		this.#pastOf(firstWrite).owedByFunctions = successesAfterUndo;
 	}
 
 	/** Whether a function with this first statement had better run alone at once: others have met an obstacle later on. */

@@ -7,7 +7,6 @@ import { FlotillaError, isFlotillaError } from '../../errors/flotilla-error.ts';
 import type { BatchKind, SqlRow, SqlSession } from '../../host/database.ts';
 import type { Changes, Entry } from './journal.ts';
 import type { NextInput, Progress, Rejection } from './saga.ts';
-import { asFence } from './saga-fence.ts';
 import { type SagaState, stepStateOf, storedState } from './stored-names.ts';
 import type { Suspension } from './waits.ts';
 
@@ -83,10 +82,7 @@ export async function writeSaga(
 	const update = sql`
 		update flotilla_sagas set changed_at_ms = ${now} ${change}
 		where id = ${id} and owner = ${owner} and epoch = ${epoch}`;
-	// A batched update locks the saga only at the end, still before its entries, but after its signals.
-	const isBatched = next === undefined && taken.length === 0;
-	const written =
-		await t.run`${isBatched ? asFence(update, { id, owner, epoch }) : forKey(id, update)}`;
+	const written = await t.run`${forKey(id, update)}`;
 	if (written.changes === 0) throw lostSaga(id);
 	if (taken.length > 0) {
 		await t.run`delete from flotilla_saga_signals where saga = ${id} and number in (${list(taken)})`;

@@ -4,7 +4,7 @@ import type { SqlRow, SqlStatement } from '../../../host/database.ts';
 import type { Access } from '../../../sql/description.ts';
 import type { CodeForm } from '../../../sql/stored-code.ts';
 import { type Sql, sql } from '../../sql.ts';
-import type { Hazard } from './hazards.ts';
+import { type Hazard, SHAREABLE } from './hazards.ts';
 
 export type ObjectKind = 'relation' | 'function' | 'operator' | 'type' | 'schemas';
 
@@ -234,7 +234,7 @@ const sources: Readonly<Record<ObjectKind, readonly [objects: Sql, parts: Sql]>>
 		partsOfRelation,
 	],
 	function: [
-		sql`join pg_proc o on o.proname = w.name ${isWanted(sql`o.pronamespace`)},
+		sql`join pg_proc o on o.proname = w.name and (o.oid >= 16384 or not w.is_listed) ${isWanted(sql`o.pronamespace`)},
 			lateral (
 				select o.proname || '()' as label, lanname::text as language,
 					o.prosecdef or o.proconfig is not null as has_own_path
@@ -257,17 +257,27 @@ const sources: Readonly<Record<ObjectKind, readonly [objects: Sql, parts: Sql]>>
 	],
 };
 
-/** Returns a row for each object that one of the names may mean. Printing a definition waits for an exclusive lock on its table. */
+/**
+ * Returns a row for each object that one of the names may mean, except for the server's operators and harmless functions.
+ * Printing a definition waits while its table is locked exclusively.
+ */
 export function lookUp(kind: ObjectKind, names: readonly ObjectName[]): SqlStatement {
 	const [objects, parts] = sources[kind];
-	const wanted = JSON.stringify(names.map(({ schema, name }, index) => ({ index, schema, name })));
+	const wanted = JSON.stringify(
+		names.map(({ schema, name }, index) => ({
+			index,
+			schema,
+			name,
+			is_listed: SHAREABLE.has(name),
+		})),
+	);
 	return sql`
 		select w.index, json_strip_nulls(json_build_object(
 			'id', o.oid::int8,
 			'stamp', case when o.oid < 16384 and o.tableoid <> 'pg_namespace'::regclass then 0 else ${stampOf(sql`array[o.oid]`)} end,
 			'hasOwnPath', has_own_path,
 			'parts', array(${parts})))::text as object
-		from json_to_recordset(${wanted}::text::json) as w (index int, schema text, name name) ${objects}`;
+		from json_to_recordset(${wanted}::text::json) as w (index int, schema text, name name, is_listed boolean) ${objects}`;
 }
 
 /** Sorts the rows of `lookUp` by the index of their name. */

@@ -21,7 +21,7 @@ function words(text: string): ReadonlySet<string> {
  * Functions of the server and of common extensions that give a member of a group a result which it could have got alone.
  * The catalogue adds all that are immutable. A group begins after its members were called, so its date is a right one.
  */
-const SHAREABLE =
+export const SHAREABLE: ReadonlySet<string> =
 	words(`abs age array_agg array_length array_position array_to_json array_to_string avg bool_and bool_or
 	btrim cardinality ceil char_length clock_timestamp concat concat_ws convert_from convert_to count current_catalog
 	current_database current_date current_role current_schema current_schemas current_setting current_user date date_add
@@ -49,6 +49,11 @@ const TIME = words(
 	'now current_timestamp current_time localtimestamp localtime transaction_timestamp moddatetime',
 );
 
+/** Further functions of the server that the platform itself calls. They depend on the transaction at most. */
+const OF_TRANSACTION = words(
+	'pg_advisory_xact_lock pg_backend_pid pg_notify pg_table_is_visible setval to_regclass txid_current txid_current_snapshot',
+);
+
 /** The functions of the server that change the session. */
 const SESSION = words(
 	'pg_advisory_lock pg_advisory_lock_shared pg_try_advisory_lock pg_try_advisory_lock_shared set_config',
@@ -67,11 +72,6 @@ export function isPlatformFunction({ name }: Pick<FunctionCall, 'name'>): boolea
 	return OF_PLATFORM.has(name);
 }
 
-/** Whether a function in C with this name is harmless. */
-export function isShareable({ name }: Pick<FunctionCall, 'name'>): boolean {
-	return SHAREABLE.has(name);
-}
-
 /**
  * The hazard of a function whose code cannot be read, and that is not immutable.
  *
@@ -86,9 +86,9 @@ export function hazardOfFunction(call: FunctionCall, isBuiltIn: boolean): Hazard
 	return SESSION.has(name) && !isLocalSetting ? 'session' : 'transaction';
 }
 
-/** Whether a function has a name that the catalogue lacks, because it is a part of the syntax. */
+/** Whether the server has a function of this name whose hazard is known without the catalogue. */
 export function isKnownByName({ name }: FunctionCall): boolean {
-	return SHAREABLE.has(name) || TIME.has(name);
+	return SHAREABLE.has(name) || TIME.has(name) || OF_TRANSACTION.has(name);
 }
 
 export function mayMeanNow(text: string): boolean {

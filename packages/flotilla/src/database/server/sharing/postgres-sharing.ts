@@ -5,7 +5,7 @@ import { excerpt } from '../../session-run.ts';
 import { Catalogue } from './catalogue.ts';
 import { ownTables, type Part, requireUnchanged } from './catalogue-queries.ts';
 import { hazardWords } from './hazards.ts';
-import { isSelfContained, judge, judgeTable, mayHoldNow } from './judgement.ts';
+import { isSelfContained, judge, judgeCommonNames, judgeTable, mayHoldNow } from './judgement.ts';
 import type { KnownObjects, Obstacle, Reach } from './reach.ts';
 import { type Proof, RECHECK_AFTER_MS, type Sharing } from './sharing.ts';
 
@@ -105,6 +105,7 @@ export class PostgresSharing implements Sharing {
 	async obstacles(): Promise<readonly SharingObstacle[]> {
 		await this.#recheck();
 		await this.#lookUpPending();
+		await this.#catalogue.complete([judgeCommonNames]);
 		const { rows } = await this.#ask(ownTables);
 		const reaches = await this.#catalogue.complete(
 			rows.map(

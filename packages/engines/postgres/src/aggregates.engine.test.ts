@@ -10,7 +10,6 @@ import { run } from 'flotilla/run';
 import connect from 'postgres';
 import { z } from 'zod';
 import { postgres } from './postgres-databases.ts';
-import { openPostgresProxy } from './testing-proxy.ts';
 
 const url = process.env.FLOTILLA_POSTGRES_URL ?? '';
 const skip = url === '' && 'FLOTILLA_POSTGRES_URL is not set';
@@ -50,13 +49,13 @@ const tallies = service(Tallies, { migrations: [], aggregates: [Tally] }, ({ tx 
 type Addition = string | { id: string; expect?: number; fails?: boolean };
 
 /** Starts two instances on one database. Each adds concurrently, and returns the counts or the codes of errors. */
-async function openTwo(opened: AsyncDisposableStack, through = url) {
+async function openTwo(opened: AsyncDisposableStack) {
 	const prefix = `streams_${randomUUID().slice(0, 8)}_`;
 	const admin = opened.adopt(connect(url, { max: 1, onnotice: () => {} }), (one) => one.end());
 	opened.defer(async () => void (await admin.unsafe(`drop schema ${prefix}tallies cascade`)));
 	const start = async () => {
 		const { path: dataDir } = opened.use(await mkdtempDisposable(join(tmpdir(), 'streams-')));
-		const databases = postgres({ url: through, prefix, layout: 'schema' });
+		const databases = postgres({ url, prefix, layout: 'schema' });
 		const fleet = opened.use(
 			await run(app('tallies', [tallies]), { dataDir, databases, logLevel: 'error' }),
 		);
@@ -103,19 +102,4 @@ test('after many cached streams were current, a stale one changes no result', {
 		await add(...many);
 		assert.deepEqual(await add('before', input, 'after'), [round + 1, count, round + 1]);
 	}
-});
-
-test('changes of cached streams share their round trips', { skip }, async (t) => {
-	await using opened = new AsyncDisposableStack();
-	const proxy = opened.use(await openPostgresProxy(url));
-	const [add] = await openTwo(opened, proxy.url);
-	const counts: number[] = [];
-	for (let round = 0; round < 6; round++) {
-		const before = proxy.traffic().roundTrips;
-		await add(...many);
-		counts.push(proxy.traffic().roundTrips - before);
-	}
-	t.diagnostic(`round trips: ${counts}`);
-	// The first round creates the streams, and the second shows that the cache is right.
-	assert.ok(Math.min(...counts.slice(2)) < many.length / 2, `${counts}`);
 });

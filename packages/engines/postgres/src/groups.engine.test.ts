@@ -131,8 +131,6 @@ const followers = {
 	'a read': (t: SqlSession) => t.query(sql`select value from counter`),
 	'an ignored write': (t: SqlSession) => write(t, sql`update counter set value = 0`).then(() => {}),
 	'a predicted write': (t: SqlSession) => steps.count(t, true),
-	'an expected row': (t: SqlSession) =>
-		t.query({ ...sql`update counter set value = 0 returning value`, expectedRow: { value: 0 } }),
 };
 
 for (const [name, follow] of Object.entries(followers)) {

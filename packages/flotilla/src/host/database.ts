@@ -275,11 +275,6 @@ export interface SqlStatement {
 	readonly savepoint?: SavepointOperation | undefined;
 	/** Whether its caller reads at most `changes`. The engine may then return a lazy result without waiting for it. */
 	readonly isWrite?: boolean | undefined;
-	/**
-	 * For a write of one row: the primitive values that it probably returns. The engine may return them without waiting. It then
-	 * commits only if they were right, and otherwise runs the function again.
-	 */
-	readonly expectedRow?: SqlRow | undefined;
 	/** The rows that it writes. Instead of running it, the engine may write them later, together with others. */
 	readonly batch?: BatchedRows | undefined;
 	/** The only key of batched rows that it reads or changes, if it names their table. By default it may use any. */

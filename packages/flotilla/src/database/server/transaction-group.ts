@@ -4,7 +4,6 @@ import type {
 	Dialect,
 	SavepointOperation,
 	SqlResult,
-	SqlRow,
 	SqlSession,
 	SqlStatement,
 } from '../../host/database.ts';
@@ -258,7 +257,7 @@ export class TransactionGroup {
 
 	#execute(run: MemberRun, statement: SqlStatement): SqlResult | Promise<SqlResult> {
 		rejectUnportableValues(statement);
-		const { batch, savepoint, expectedRow } = statement;
+		const { batch, savepoint } = statement;
 		if (batch !== undefined && (!run.member.isCautious || batch.kind.insertLast !== undefined)) {
 			this.#rows.add(batch, statement.values);
 			return oneChange;
@@ -269,7 +268,6 @@ export class TransactionGroup {
 		this.#protect(run);
 		if (savepoint !== undefined) return this.#nest(run, statement, savepoint);
 		this.#write(this.#rows.before(statement));
-		if (expectedRow !== undefined) return this.#executeExpected(run, statement, expectedRow);
 		return statement.isWrite ? this.#executeWrite(run, statement) : this.#await(run, statement);
 	}
 
@@ -317,28 +315,6 @@ export class TransactionGroup {
 			return result.changes === changes;
 		});
 		return { rows: [], changes };
-	}
-
-	/** Runs a statement whose caller knows the likely result, and trusts a caller that has been right lately. */
-	#executeExpected(
-		run: MemberRun,
-		statement: SqlStatement,
-		expected: SqlRow,
-	): SqlResult | Promise<SqlResult> {
-		const { history } = this.#parts;
-		const check = ({ rows }: SqlResult): boolean => {
-			const isRight = isOnlyRow(rows, expected);
-			history.returned(statement.strings, isRight);
-			return isRight;
-		};
-		if (this.#mayPredict(run) && history.returnsExpected(statement.strings)) {
-			this.#predict(run, statement, check);
-			return { rows: [expected], changes: 1 };
-		}
-		return this.#await(run, statement, (result) => {
-			check(result);
-			return result;
-		});
 	}
 
 	#mayAssume({ member }: MemberRun): boolean {
@@ -433,12 +409,6 @@ export class TransactionGroup {
 		for (const { statement, onResult } of writes)
 			void this.#connection.execute(statement, ofBatch, onResult);
 	}
-}
-
-function isOnlyRow(rows: readonly SqlRow[], expected: SqlRow): boolean {
-	return (
-		rows.length === 1 && Object.keys(expected).every((name) => rows[0]?.[name] === expected[name])
-	);
 }
 
 /** Returns an error that ends a function early. Whatever the function does with it, it runs again. */

@@ -4,7 +4,7 @@ type Template = SqlStatement['strings'];
 
 /** How often a write that has failed or was slow must succeed before its function stops waiting for it again. */
 const successesAfterFailure = 32;
-/** How often in a row a write must change the same number of rows, or return the expected row, before that is predicted. */
+/** How often in a row a write must change the same number of rows before that is predicted. */
 const equalResults = 128;
 /** The most functions that run alone at once, before one tries a group again. */
 const skipsMax = 255;
@@ -16,7 +16,6 @@ class Past {
 	owedSuccesses = 1;
 	changes = 0;
 	equalResults = 0;
-	expectedResults = 0;
 	/** For the functions that begin with it: how many skip groups after the next obstacle, and how many still do. */
 	nextSkips = 0;
 	skips = 0;
@@ -42,22 +41,11 @@ export class WriteHistory {
 		return past.equalResults >= equalResults ? past.changes : undefined;
 	}
 
-	/** Whether the write has always returned its `expectedRow` lately. */
-	returnsExpected(template: Template): boolean {
-		return this.#pastOf(template).expectedResults >= equalResults;
-	}
-
 	/** Called with the result of a write. */
 	changed(template: Template, changes: number): void {
 		const past = this.#pastOf(template);
 		past.equalResults = changes === past.changes ? past.equalResults + 1 : 1;
 		past.changes = changes;
-	}
-
-	/** Called with the result of a write that has an `expectedRow`. */
-	returned(template: Template, wasExpected: boolean): void {
-		const past = this.#pastOf(template);
-		past.expectedResults = wasExpected ? past.expectedResults + 1 : 0;
 	}
 
 	/** Called when a function that has waited for the write has returned. */
@@ -70,7 +58,6 @@ export class WriteHistory {
 		const past = this.#pastOf(template);
 		past.owedSuccesses = successesAfterFailure;
 		past.equalResults = 0;
-		past.expectedResults = 0;
 	}
 
 	wasRead(template: Template): void {

@@ -156,8 +156,7 @@ export class Repository implements Omit<Aggregate<unknown, AggregateEvents>, key
 
 	/** A stream that is not in memory is often new. A wrong guess costs a statement, so the next ones are left out. */
 	async #lock(session: SqlSession, stream: string): Promise<Head> {
-		const cached = this.#parts.cache.get(stream);
-		if (cached !== undefined) return lockHead(session, stream, cached);
+		if (this.#parts.cache.get(stream) !== undefined) return lockHead(session, stream);
 		if (this.#skipsLeft > 0) this.#skipsLeft--;
 		else {
 			const head = await lockNewHead(session, stream);

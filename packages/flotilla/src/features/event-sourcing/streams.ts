@@ -4,7 +4,6 @@ import { sql } from '../../database/sql.ts';
 import type { BatchKind, SqlRow, SqlSession } from '../../host/database.ts';
 import { columns, type StoredEvent, type StreamEvent, toEvent } from '../events/log.ts';
 import { aggregateLimits } from './limits.ts';
-import type { CachedSnapshot } from './snapshots.ts';
 
 /** The last event of a stream. */
 export type Head = Pick<StreamEvent, 'stream' | 'version' | 'hash' | 'emittedAtMs'>;
@@ -19,20 +18,13 @@ export async function readHead(session: SqlSession, stream: string): Promise<Hea
 /**
  * Reads the head and locks it, so that writers conflict only if they change the same stream. PostgreSQL watches a
  * serializable `select` by pages of the index, on which the writers of neighbouring streams would conflict too.
- *
- * @param cached The head as this process has last seen it. The members of a group then need not wait for a round trip each.
  */
-export async function lockHead(
-	session: SqlSession,
-	stream: string,
-	cached?: CachedSnapshot,
-): Promise<Head> {
+export async function lockHead(session: SqlSession, stream: string): Promise<Head> {
 	const { strings, values } = sql`
 		insert into flotilla_streams (stream, version, hash, at_ms) values (${stream}, 0, '', 0)
 		on conflict (stream) do update set version = flotilla_streams.version
 		returning version, hash, at_ms`;
-	const expectedRow = cached && { version: cached.version, hash: cached.hash, at_ms: cached.atMs };
-	const { rows } = await session.query({ strings, values, batchKey: stream, expectedRow });
+	const { rows } = await session.query({ strings, values, batchKey: stream });
 	return toHead(stream, rows[0]);
 }
 

@@ -503,6 +503,40 @@ test('groups that have deadlocked take turns', { skip }, async () => {
 	assert.deepEqual(await one.rows(sql`select turn from notes`), [{ turn: 2 }, { turn: 2 }]);
 });
 
+test('a transaction that has waited for its turn has a later `now()` than the commits that it sees', {
+	skip,
+}, async () => {
+	await using opened = new AsyncDisposableStack();
+	const one = await open(
+		opened,
+		`create table moments (at timestamptz);
+		create function conflict() returns int language plpgsql as 'begin raise serialization_failure; end';
+		create function await_waiter() returns void language plpgsql as $$ begin
+			while not exists (select from pg_locks where relation = 'flotilla_turn'::regclass and not granted) loop
+				perform pg_sleep(0.001);
+			end loop;
+		end $$`,
+	);
+	const [{ schema } = {}] = await one.rows(sql`select current_schema()::text as schema`);
+	const other = opened.adopt(connect(url, { max: 1 }), (client) => client.end());
+	const commitInTurn = `begin; set local search_path = ${schema}; lock table flotilla_turn in exclusive mode;
+		select await_waiter(); insert into moments values (clock_timestamp()); commit`;
+	let runs = 0;
+	let committed: Promise<unknown> | undefined;
+	const { rows } = await one.database.transaction(async (t) => {
+		const result = await t.query(sql`select bool_and(at < now()) as is_latest from moments`);
+		// The fourth run has the turn, and the fifth follows it at once, with the full timeout.
+		if (++runs === 4) {
+			committed = other.unsafe(commitInTurn).execute();
+			await t.query(sql`select await_waiter()`);
+		}
+		if (runs <= 4) await t.query(sql`select conflict()`);
+		return result;
+	});
+	await committed;
+	assert.deepEqual(rows, [{ is_latest: true }]);
+});
+
 test('groups do not keep taking turns because of a lock that no group holds', {
 	skip,
 }, async () => {

@@ -34,8 +34,9 @@ export class ConnectionPool {
 		this.#queuedMax = queuedMax;
 	}
 
-	get size(): number {
-		return this.#connectionsMax;
+	/** Whether a further user would have to wait for another one. */
+	get isExhausted(): boolean {
+		return this.#idle.length === 0 && this.#count >= this.#connectionsMax;
 	}
 
 	/** Acquires a connection if that needs no wait. */

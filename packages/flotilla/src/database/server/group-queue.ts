@@ -22,6 +22,8 @@ export interface GroupQueueParts extends TransactionGroupParts {
 	readonly pool: ConnectionPool;
 	/** The pool for transactions that run alone, if a slow one must not occupy `pool`. */
 	readonly overflow?: ConnectionPool;
+	/** Whether a transaction that runs alone may use a second connection of the pool, to take its turn. */
+	readonly hasSpareConnection?: boolean;
 	/** Absent if its transactions do not conflict. */
 	readonly contention?: Contention;
 	/** Whether the service or its schema forbids all groups. Never rejects. */
@@ -121,7 +123,8 @@ export class GroupQueue {
 					const [only] = await group.end(preparedAs);
 					return [only as Verdict, connection.failure?.error] as const;
 				});
-			const takesTurn = hasLost && pool.size > 1 && policy.takesTurn(clock.monotonicMs());
+			const takesTurn =
+				hasLost && this.#parts.hasSpareConnection === true && policy.takesTurn(clock.monotonicMs());
 			const [verdict, error] = await (takesTurn ? this.#inTurn(pool, start, run) : run());
 			if (typeof verdict !== 'string') return verdict;
 			if (verdict === 'reconnect' && !mayReconnect) return failed(error);
@@ -136,18 +139,19 @@ export class GroupQueue {
 
 	/**
 	 * Holds the turn on another connection. A transaction that waited for it itself would begin before those whose commits it
-	 * then sees, so its `now()` could lie before theirs. `Contention` leaves a connection of the pool for the work.
+	 * then sees, so its `now()` could lie before theirs. Only one has the turn, so only one needs the spare connection.
 	 */
-	#inTurn<T>(pool: ConnectionPool, start: TransactionStart, work: () => Promise<T>): Promise<T> {
-		return pool.use(async (server) => {
+	async #inTurn<T>(
+		pool: ConnectionPool,
+		start: TransactionStart,
+		work: () => Promise<T>,
+	): Promise<T> {
+		const inTurn = await pool.use(async (server) => {
 			const holder = new GroupConnection(server, start, ignore);
-			await this.#takeTurn(holder);
-			try {
-				return await work();
-			} finally {
-				await holder.rollBack();
-			}
+			if (!(await this.#takeTurn(holder))) return undefined;
+			return { result: await work().finally(() => holder.rollBack()) };
 		});
+		return inTurn === undefined ? work() : inTurn.result;
 	}
 
 	#plan(): void {

@@ -153,7 +153,13 @@ export class ServerDatabase implements Database {
 			forbidsGroups: async () => this.#isGroupCommitOff || sharing.forbidsGroups(),
 		};
 		this.#writes = {
-			serializable: new GroupQueue({ ...shared, isolation: 'serializable', policy, contention }),
+			serializable: new GroupQueue({
+				...shared,
+				isolation: 'serializable',
+				policy,
+				contention,
+				hasSpareConnection: hasReserve,
+			}),
 			// Others may be waiting for the platform, which does not conflict with them.
 			'read-committed': new GroupQueue({
 				...shared,
@@ -236,7 +242,9 @@ export class ServerDatabase implements Database {
 	}
 
 	decide(id: string, outcome: 'commit' | 'abort'): Promise<void> {
-		return this.#track(() => this.#pool.use((connection) => connection.decide(id, outcome)));
+		// The connection that writers leave may be in use, for one that holds the turn and waits for this decision.
+		const pool = (this.#pool.isExhausted && this.#reservedPool) || this.#pool;
+		return this.#track(() => pool.use((connection) => connection.decide(id, outcome)));
 	}
 
 	prepared(): Promise<readonly PreparedTransaction[]> {

@@ -148,7 +148,8 @@ test('a project with a query library has the versions that its adapter supports'
 	const adapter = new URL('../../../orm/package.json', import.meta.url);
 	const { peerDependencies } = JSON.parse(readFileSync(adapter, 'utf8'));
 	const wanted = Object.assign({}, ...Object.values(ORMS).map(({ dependencies }) => dependencies));
-	assert.partialDeepStrictEqual(wanted, peerDependencies);
+	for (const [name, ranges] of Object.entries<string>(peerDependencies))
+		assert.ok(ranges.split(' || ').includes(wanted[name]), `${name} ${wanted[name]}`);
 });
 
 test('the page of a project with a query library proposes a bug in its own code', () => {

@@ -84,6 +84,15 @@ function* inExpressions(
 		(token?.kind === 'parameter' &&
 			declaredTypes[Number(token.value.slice(1)) - 1] === 0 &&
 			!tokens.some((other) => other !== token && isSyntax(other, token.value)));
+	for (const column of startsOfRecursions(tokens)) {
+		const [first, second] = column;
+		const isText =
+			second === undefined
+				? hasNoTypeYet(first)
+				: beginsWith(column.slice(1), ':: text') && column.length === 3;
+		if (isText || outermost(column).some((token) => isSyntax(token, '||')))
+			yield* around(first, column.at(-1), `)::text${COLLATE}`);
+	}
 	for (const [at, token] of tokens.entries()) {
 		const isAfter = (phrase: string): boolean => afterPhrase(tokens, at - 1, phrase) !== -1;
 		if (afterPhrase(tokens, at, 'lower|upper (') !== -1 && !isAfter(BEFORE_NAME)) {
@@ -91,7 +100,7 @@ function* inExpressions(
 			yield* around(argument[0], argument.at(-1), `)${COLLATE}`);
 		} else if (afterPhrase(tokens, at, 'cast (') !== -1) {
 			const [inside = []] = itemsAt(tokens, at + 2);
-			if (beginsWith(inside.slice(-2), 'as text'))
+			if (beginsWith(inside.slice(-2), 'as text|varchar'))
 				yield* around(token, tokens[at + 2 + inside.length]);
 		} else if (isSyntax(token, 'values') && isAfter('(')) {
 			const values = itemsAt(tokens, at + 1).flatMap((row) => itemsAt(row, 1));
@@ -103,6 +112,44 @@ function* inExpressions(
 			yield* around(token, token, `::text${COLLATE})`);
 		}
 	}
+}
+
+/**
+ * Returns the columns of the first term of each recursive query, without their names. The server takes their collation for the
+ * whole query, and their constants for text.
+ */
+function* startsOfRecursions(tokens: readonly Token[]): Iterable<readonly Token[]> {
+	if (!hasPhrase(tokens, 'with recursive')) return;
+	for (const at of tokens.keys()) {
+		const from = afterPhrase(tokens, at, 'as not? materialized? ( select distinct?');
+		if (from === -1) continue;
+		const items = itemsAt(tokens, from);
+		if (!items.some((item) => hasPhrase(outermost(item), 'union'))) continue;
+		for (const item of items) {
+			const own = outermost(item);
+			const stop = own.find((token) => beginsWith([token], 'from|where|union'));
+			const column = stop === undefined ? item : item.slice(0, item.indexOf(stop));
+			const value = isSyntax(column.at(-2), 'as') ? column.slice(0, -2) : column;
+			// The server prints the expressions of a view in parentheses.
+			yield beginsWith(value, '(') &&
+			!beginsWith(value, '( select') &&
+			outermost(value).length === 0
+				? value.slice(1, -1)
+				: value;
+			if (stop !== undefined) break;
+		}
+	}
+}
+
+/** The tokens outside of parentheses and of `case`. */
+function outermost(tokens: readonly Token[]): readonly Token[] {
+	let depth = 0;
+	return tokens.filter((token) => {
+		depth += Number(isSyntax(token, '(') || isSyntax(token, 'case'));
+		const isOutside = depth === 0;
+		depth -= Number(isSyntax(token, ')') || isSyntax(token, 'end'));
+		return isOutside;
+	});
 }
 
 /** Whether the token at an index is compared with a constant. */

@@ -20,6 +20,9 @@ const TABLES = `
 	create view early as select id, word from words where word < 'a';
 	create view earlier as select word from early where word < 'Z';
 	alter table words add column late text;
+	create view paths as with recursive down as (
+		select id, '' as path, '/' || id as tail from words where id = 1
+		union all select w.id, path || word, word from words w join down on w.id = down.id + 1) select path from down;
 	create table seeds (word text primary key, rank bigint);
 	insert into seeds (word) values ('a'), ('B'), ('_'), ('É');
 	update seeds set rank = (select count(*) from seeds other where other.word < seeds.word)`;
@@ -43,6 +46,8 @@ const queries = (one: string, other: string): readonly SqlStatement[] => [
 	sql`select 'a' as x, 'É' as y union all select 'B', 'z' union all select ${one}, ${other} order by x, y`,
 	sql`select case when ${one} between 'B' and ${other} then 1 when 'a' not between ${one} and 'Z' then 2 end as x`,
 	sql`select word from earlier order by word`,
+	sql`with recursive up (x, n) as (select ${one}, 0 union all select word, n + 1 from words join up on id = n + 1) select x from up order by x`,
+	sql`select path from paths order by path`,
 	sql`select word, rank from seeds order by rank`,
 	// These take a parameter for another type than text.
 	sql`select id from words where id > case when id > 3 then ${5} else id - 1 end order by id`,

@@ -10,8 +10,8 @@ const DOWN =
 const UP =
 	/^--[ \t]*(?:migrate:up(?: \w+:\w+)*|\+(?:goose|migrate) up(?: notransaction)?|up migration|!ups)[ \t]*$/i;
 
-/** Headings of one word, which may begin such sections for another tool. */
-const UNKNOWN_DOWN = /^--\W*(?:\w+[:.])?(?:down|undo|rollback|revert)\W*$/i;
+/** Other short headings, which may begin such sections for another tool. */
+const UNKNOWN_DOWN = /^--\W*(?:\w+[:.])?(?:down|undo|rollback|revert)(?: migration)?\W*$/i;
 const UNKNOWN_UP = /^--\W*(?:\w+[:. ]\W*)?ups?\W*$/i;
 
 /**

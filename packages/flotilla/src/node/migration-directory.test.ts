@@ -35,6 +35,20 @@ test('a file that undoes another one never runs', () => {
 	const names = ['1.do.a', '1.undo.a', '2_b_up', '2_b_down', '3_scale_down'];
 	const files = Object.fromEntries(names.map((name) => [`${name}.sql`, '']));
 	assert.deepEqual(namesIn(files), ['1.do.a', '2_b_up', '3_scale_down']);
+	const inner = [
+		'1_up_a.sql',
+		'1_down_a.sql',
+		'2.a.sql',
+		'2.down.a.sql',
+		'3_a.sql',
+		'3_a.dn.sql',
+		'3_a.sql~',
+	];
+	assert.deepEqual(namesIn(Object.fromEntries(inner.map((name) => [name, '']))), [
+		'1_up_a',
+		'2.a',
+		'3_a',
+	]);
 });
 
 test('every migration runs in the order of all its numbers, however the directory spells them', () => {

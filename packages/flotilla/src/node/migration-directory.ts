@@ -47,7 +47,8 @@ function filesIn(directory: string): readonly MigrationFile[] {
 
 function fileOf(directory: string, entry: string): MigrationFile | undefined {
 	const path = join(directory, entry);
-	if (entry.startsWith('.')) return undefined;
+	// Hidden files, and the backups of editors.
+	if (entry.startsWith('.') || entry.endsWith('~')) return undefined;
 	if (/\.sql$/i.test(entry)) return { name: entry.replace(/(?:\.up)?\.sql$/i, ''), path };
 	const isNumbered = numbersOf(entry).length > 0;
 	if (!statSync(path).isDirectory()) {

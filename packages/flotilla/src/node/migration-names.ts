@@ -32,6 +32,7 @@ export function withoutUndoFiles<File extends Named>(files: readonly File[]): re
 	const versionOf = (name: string): string => numbersOf(name).join();
 	const byVersion = Map.groupBy(files, ({ name }) => versionOf(name));
 	return files.filter(({ name }) => {
+		if (byVersion.get(versionOf(name))?.some((other) => isOpposite(name, other.name))) return false;
 		if (!isUndoName(name)) return true;
 		const others = (byVersion.get(versionOf(name)) ?? []).filter(
 			(other) => other.name !== name && !SURE_UNDO.test(other.name),
@@ -47,6 +48,16 @@ export function withoutUndoFiles<File extends Named>(files: readonly File[]): re
 			`'${name}' has the number of '${rival.name}', and may undo it. If so, end its name with .down.sql; otherwise give it a number of its own`,
 		);
 	});
+}
+
+/** Whether two names differ only in a word for the direction, as `1_down_a` and `1_up_a`, or `1.down.a` and `1.a`. */
+function isOpposite(name: string, other: string): boolean {
+	const stem = name.replace(/[._-](?:down|dn)(?=$|[._-])/i, '');
+	const isMarked = /\.(?:down|dn)\b/i.test(name) && other === stem;
+	return (
+		stem !== name &&
+		(isMarked || (other !== stem && other.replace(/[._-]up(?=$|[._-])/i, '') === stem))
+	);
 }
 
 function undoes(name: string, other: string): boolean {

@@ -275,7 +275,7 @@ export class PostgresConnection implements ServerConnection {
 	/** @param lock Runs before any query, because the first one takes the snapshot of the transaction. */
 	#begin(start: TransactionStart, lock?: string): Step[] {
 		this.#isInTransaction = true;
-		const { statementTimeoutMs } = start;
+		const { statementTimeoutMs, lockTimeoutMs } = start;
 		const mayWrite = !start.readOnly && !this.#options.isReplica;
 		// Another client of the pooler may have left its own default in the session.
 		const access = mayWrite && this.isPooled ? ', read write' : '';
@@ -297,8 +297,14 @@ export class PostgresConnection implements ServerConnection {
 			if (local === undefined) return steps;
 		}
 		if (local !== undefined) steps.push(checking(new Step(local, 'inner')));
-		setLocal('statement_timeout', statementTimeoutMs);
-		setLocal('lock_timeout', start.lockTimeoutMs);
+		if (lockTimeoutMs === undefined || statementTimeoutMs === undefined) {
+			setLocal('statement_timeout', statementTimeoutMs);
+			setLocal('lock_timeout', lockTimeoutMs);
+		} else {
+			const both = `select set_config('statement_timeout', '${statementTimeoutMs}', true), set_config('lock_timeout', '${lockTimeoutMs}', true)`;
+			const name = `timeouts ${statementTimeoutMs} ${lockTimeoutMs}`;
+			steps.push(new Step(this.#options.texts.control(both, name), 'inner'));
+		}
 		return steps;
 	}
 

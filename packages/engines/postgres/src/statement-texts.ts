@@ -124,13 +124,13 @@ export class StatementTexts {
 		return [...guards];
 	}
 
-	/** A statement such as `commit`. Its text, of at most 63 bytes, is also its name. */
-	control(text: string): PostgresStatement {
+	/** A statement such as `commit`. @param name At most 63 bytes. */
+	control(text: string, name: string = text): PostgresStatement {
 		const known = this.#control.get(text);
 		if (known !== undefined) return known;
 		const statement = unprepared(text);
 		if (this.#control.size < CONTROL_STATEMENTS_MAX) {
-			statement.name = text;
+			statement.name = name;
 			this.#control.set(text, statement);
 		}
 		return statement;

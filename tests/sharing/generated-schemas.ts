@@ -20,7 +20,7 @@ export const SOURCES = {
 	now: { value: 'now()::text' },
 	currentTimestamp: { value: 'current_timestamp::text' },
 	localTimestamp: { value: 'localtimestamp::timestamptz::text' },
-	nowAsText: { value: "' Now'::text::timestamptz::text" },
+	nowAsText: { value: "' Now()'::text::timestamptz::text" },
 	transactionId: { value: "'id:' || pg_current_xact_id()" },
 	localSetting: { value: appended(true) },
 	sessionSetting: {

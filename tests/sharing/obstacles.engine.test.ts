@@ -94,6 +94,11 @@ const ordinary = `
 	create function gone() returns trigger language plpgsql as $$ begin perform pg_notify('gone', ''); return null; end $$;
 	create trigger gone after delete on books execute function gone();
 	create view titles as select title, upper(name) as author from books b join authors a on a.id = b.author;
+	create table flotilla_boats (at timestamptz default now());
+	create function stamp() returns trigger language plpgsql as 'begin new.at := tg_argv[0]; return new; end';
+	create trigger stamp before update on flotilla_boats for each row execute function stamp('now');
+	create trigger off before update on authors for each row execute function stamp('now');
+	alter table authors disable trigger off;
 	create table secrets (until timestamptz);
 	alter table secrets enable row level security;
 	create policy fresh on secrets using (until > now());
@@ -109,12 +114,16 @@ test('a statement shares a commit unless it reaches an obstacle itself', { skip 
 		],
 		[true, sql`insert into authors (name, created_at) values ('ann', clock_timestamp())`],
 		[true, sql`update authors set name = name where false`],
-		[true, sql`insert into books (title) values (${'buy now'})`],
+		[true, sql`insert into books (title) values (${'snow is known'})`],
 		[true, sql`update books set title = 'a' where false`],
 		[true, sql`select to_json(t) from titles t`],
 		[false, sql`insert into authors (name) values ('ann')`],
 		[false, sql`insert into authors (name, created_at) values ('ann', default)`],
 		[false, sql`insert into authors (name, created_at) values ('ann', ${'now'})`],
+		[false, sql`insert into authors (name, created_at) values ('ann', ${'now()'})`],
+		[false, sql`insert into authors (name, created_at) values ('ann', ' at NOW;')`],
+		[false, sql`insert into flotilla_boats default values`],
+		[false, sql`update flotilla_boats set at = null`],
 		[false, sql`update authors set created_at = default where false`],
 		[false, sql`delete from authors where false`],
 		[false, sql`select from secrets`],
@@ -170,7 +179,7 @@ for (const [change, script] of Object.entries({
 	});
 }
 
-test('a session is reset after a stored function that may leave state, and only then', {
+test('a session is reset after a stored function or a block, and not after other statements', {
 	skip,
 }, async () => {
 	await using opened = new AsyncDisposableStack();
@@ -180,7 +189,7 @@ test('a session is reset after a stored function that may leave state, and only 
 			perform set_config('app.tenant', 'ann', false), set_config('search_path', 'pg_catalog', false), pg_advisory_lock(7, pg_backend_pid());
 			if fails then raise exception 'failed'; end if;
 		end $$;
-		create sequence numbers; create function next() returns bigint return nextval('numbers')`,
+		create sequence numbers; create view next as select nextval('numbers') as next`,
 		{},
 		{ ...defaultLimits, databaseConnections: 1 },
 	);
@@ -205,7 +214,7 @@ test('a session is reset after a stored function that may leave state, and only 
 		}
 	}
 	// A reset would discard the session's last value of the sequence.
-	const next = sql`select next()`;
+	const next = sql`select next from next`;
 	await database.transaction((t) => t.query(next));
 	await database.sharingObstacles?.();
 	const { rows } = await database.transaction((t) => t.query(next));
@@ -213,6 +222,29 @@ test('a session is reset after a stored function that may leave state, and only 
 		(await database.snapshot((t) => t.query(sql`select lastval() as next`))).rows,
 		rows,
 	);
+});
+
+test('a session is reset after a function that another process has just replaced', {
+	skip,
+}, async () => {
+	await using opened = new AsyncDisposableStack();
+	const useTenant = (isLocal: boolean) =>
+		`create or replace function use_tenant() returns text return set_config('app.tenant', 'ann', ${isLocal})`;
+	const { database, schema } = await open(
+		opened,
+		useTenant(true),
+		{},
+		{ ...defaultLimits, databaseConnections: 1 },
+	);
+	const read = (statement: SqlStatement) => database.snapshot((t) => t.query(statement));
+	const signIn = sql`select use_tenant()`;
+	await read(signIn);
+	await database.sharingObstacles?.();
+	await admin.query(`begin; set local search_path = ${schema}; ${useTenant(false)}; commit`);
+	await read(signIn);
+	assert.deepEqual((await read(sql`select current_setting('app.tenant', true) as tenant`)).rows, [
+		{ tenant: '' },
+	]);
 });
 
 const Bank = contract('bank', { version: 1, commands: { deposit: { timeoutMs: 60_000 } } });

@@ -21,6 +21,7 @@ export class RoutineReader {
 	}
 
 	read(): void {
+		if (this.#cursor.take('#', 'variable_conflict')) this.#cursor.next();
 		this.#label();
 		this.#block();
 		this.#cursor.take(';');

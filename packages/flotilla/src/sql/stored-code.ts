@@ -14,7 +14,7 @@ export type CodeForm =
 	| 'plpgsql'
 	/** A whole `create rule`. */
 	| 'rule'
-	/** A whole `create trigger`, of which only the condition counts. */
+	/** A whole `create trigger`, of which only the condition and the arguments count. */
 	| 'trigger';
 
 /** Returns all that stored code names; `undefined` if it is not understood, so that it may do anything. */
@@ -26,7 +26,7 @@ export function referencesOf(text: string, form: CodeForm): References | undefin
 		else if (form === 'expressions') reader.expressions.list();
 		else if (form === 'sql') readBody(cursor, reader);
 		else if (form === 'rule') readRule(cursor, reader);
-		else readTrigger(cursor, reader);
+		else readTrigger(cursor, reader, found);
 		return found;
 	});
 }
@@ -54,9 +54,10 @@ function readRule(cursor: Cursor, reader: StatementReader): void {
 	cursor.take(';');
 }
 
-function readTrigger(cursor: Cursor, reader: StatementReader): void {
+function readTrigger(cursor: Cursor, reader: StatementReader, found: References): void {
 	while (!cursor.isAtEnd) {
 		if (cursor.take('when')) reader.expressions.primary();
+		else if (cursor.peek()?.kind === 'string') found.strings.push(cursor.next().value);
 		else cursor.next();
 	}
 }

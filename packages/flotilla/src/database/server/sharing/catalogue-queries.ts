@@ -94,7 +94,7 @@ export function requireUnchanged(objects: Iterable<CatalogueObject>): SqlStateme
 export const ownTables: SqlStatement = sql`
 	select relname::text as name from pg_class
 	where relnamespace = (select oid from pg_namespace where nspname = current_schema())
-		and relkind in ('r', 'p', 'v', 'f') and not relispartition and not starts_with(relname, 'flotilla_')
+		and relkind in ('r', 'p', 'v', 'f') and not relispartition
 		and not exists (select from pg_depend where classid = 'pg_class'::regclass and objid = pg_class.oid and deptype = 'e')
 	order by 1`;
 
@@ -119,7 +119,7 @@ const routine = (id: Sql): Sql =>
 const type = (id: Sql): Sql =>
 	target(sql`'type'`, id, sql`pg_type`, [sql`typname`, sql`typnamespace`]);
 
-/** Keys of indexes and partitions are missing, because the server accepts only immutable functions there. */
+/** The server accepts only immutable functions in keys, but believes the declaration of a stored one. */
 const partsOfRelation = sql`
 	select json_build_object('label', 'the foreign table ' || label, 'hazard', 'unknown') where o.relkind = 'f'
 	union all
@@ -141,14 +141,19 @@ const partsOfRelation = sql`
 		'form', 'expressions', 'code', pg_get_expr(conbin, conrelid))
 	from pg_constraint where conrelid = o.oid and contype = 'c'
 	union all
+	select json_build_object('label', 'a key of ' || label, 'target', ${routine(sql`d.refobjid`)})
+	from pg_depend d
+	where classid = 'pg_class'::regclass and refclassid = 'pg_proc'::regclass
+		and objid = any (array(select indexrelid from pg_index where indrelid = o.oid) || o.oid)
+	union all
 	select json_build_object('label', 'the constraint ' || k.conname || ' of ' || k.conrelid::regclass, 'on', ${triggerEvents},
 		'hazard', 'deferred')
 	from pg_trigger t join pg_constraint k on k.oid = tgconstraint where tgrelid = o.oid and tginitdeferred
 	union all
 	select json_build_object('label', 'the trigger ' || tgname || ' of ' || label, 'on', ${triggerEvents},
 		'target', ${routine(sql`t.tgfoid`)},
-		'form', 'trigger', 'code', case when tgqual is not null then pg_get_triggerdef(t.oid) end)
-	from pg_trigger t where tgrelid = o.oid and not tgisinternal
+		'form', 'trigger', 'code', case when tgqual is not null or tgnargs > 0 then pg_get_triggerdef(t.oid) end)
+	from pg_trigger t where tgrelid = o.oid and not tgisinternal and tgenabled <> 'D'
 	union all
 	select json_build_object('label', 'the foreign key ' || conname, 'on', array[event], 'target', ${relation(sql`k.conrelid`)},
 		'access', case when event = 'delete' and action = 'c' then 'delete' else 'update' end, 'usesDefaults', action = 'd')

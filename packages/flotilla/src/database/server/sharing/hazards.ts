@@ -31,7 +31,7 @@ export const SHAREABLE: ReadonlySet<string> =
 	json_populate_recordset json_to_record json_to_recordset jsonb_agg jsonb_array_elements jsonb_array_elements_text
 	jsonb_build_array jsonb_build_object jsonb_each jsonb_each_text jsonb_object_agg jsonb_populate_record
 	jsonb_populate_recordset jsonb_to_record jsonb_to_recordset jsonb_to_tsvector left length lower ltrim make_timestamptz
-	max md5 min nextval octet_length pg_column_size pg_get_serial_sequence pg_sleep pg_typeof phraseto_tsquery
+	max md5 min nextval octet_length pg_column_size pg_get_serial_sequence pg_sleep pg_trigger_depth pg_typeof phraseto_tsquery
 	plainto_tsquery position quote_ident quote_literal quote_nullable random replace right round row_number row_to_json
 	rtrim session_user starts_with statement_timestamp string_agg substr substring sum
 	suppress_redundant_updates_trigger time timeofday timestamp timestamptz timezone to_char to_date to_json to_jsonb
@@ -62,8 +62,8 @@ const SESSION = words(
 /** The functions of the server that run a query which they get as a value. */
 const RUNS_QUERY = /_to_xml|^ts_(?:stat|rewrite)$/;
 
-/** The server reads this word in a date, also in a range, an array or JSON, as the time of the transaction. */
-const NOW = /(?:^|[[({,"])\s*now\s*(?:$|[\])},"])/i;
+/** The server reads this word in a date as the time of the transaction, and ignores much around it, as in `now()`. */
+const NOW = /(?<![a-z])now(?![a-z])/i;
 
 /** The columns that show which transaction and which of its statements has written a row. */
 const SYSTEM_COLUMNS = words('xmin xmax cmin cmax');
@@ -118,8 +118,8 @@ export const hazardWords: Readonly<
 			'Make it `initially immediate`, and defer it with `set constraints` where a transaction needs that.',
 	},
 	session: {
-		reason: 'changes the session, which is then reset',
-		remedy: 'Use `set local`, or a lock of the transaction. These need no reset.',
+		reason: 'changes the session, which a group shares',
+		remedy: 'Do without it in transactions that are frequent.',
 	},
 	unknown: {
 		reason: 'cannot be proved independent of the transaction',

@@ -89,10 +89,8 @@ export class PostgresSharing implements Sharing {
 		const finding = this.#findingOf(strings);
 		if (finding === undefined) return true;
 		const restsOnSchema = finding.objects.length > 0 || finding.mayLeaveState;
-		if (!restsOnSchema || !this.#isDue) return finding.mayLeaveState;
-		this.#plan();
-		// Until the check has responded, a function may have been replaced.
-		return finding.mayLeaveState || finding.objects.some(({ parts }) => parts.some(isRoutine));
+		if (restsOnSchema && this.#isDue) this.#plan();
+		return finding.mayLeaveState;
 	}
 
 	forget(): void {
@@ -140,9 +138,10 @@ export class PostgresSharing implements Sharing {
 		const finding = {
 			objects: [...reach.objects],
 			obstacle: this.#obstaclesOf(reach)[0],
-			mayLeaveState: reach.obstacles.some(
-				({ hazard }) => hazard === 'session' || hazard === 'unknown',
-			),
+			// Another process may replace a function at any time, and only a group checks that before it commits.
+			mayLeaveState:
+				reach.obstacles.some(({ hazard }) => hazard === 'session' || hazard === 'unknown') ||
+				[...reach.objects].some(({ parts }) => parts.some(isRoutine)),
 			isOfPlatform:
 				description.isUnderstood && description.tables.length > 0 && isSelfContained(description),
 		};
@@ -200,6 +199,6 @@ function walkOf(template: Template): (known: KnownObjects) => Reach {
 	return (known) => judge(descriptionOf(template, 'postgres'), label, known);
 }
 
-function isRoutine({ form }: Part): boolean {
-	return form === 'plpgsql' || form === 'sql';
+function isRoutine({ form, passesWrites }: Part): boolean {
+	return form === 'plpgsql' || (form === 'sql' && !passesWrites);
 }

@@ -5,7 +5,11 @@ import { generatePrismaClient, peers } from './peer-packages.ts';
 
 /** Writes the project of `flotilla new --orm` where it finds the packages of this checkout. Returns its directory. */
 export async function writeProject(orm: OrmName): Promise<URL> {
-	const directory = new URL(`.flotilla/new-${orm}/`, peers);
+	// Among the peers, Drizzle has another version than that of the template.
+	const directory = new URL(
+		`.flotilla/new-${orm}/`,
+		orm === 'prisma' ? peers : new URL('../..', import.meta.url),
+	);
 	rmSync(directory, { recursive: true, force: true });
 	for (const [path, text] of projectFiles(`with-${orm}`, { hasVendor: false, orm })) {
 		const file = new URL(path, directory);

@@ -142,6 +142,7 @@ export { PasswordHasher } from './node/password-hash.ts';
 export { alternativeNames } from './node/peer-identity.ts';
 export { keepingLastValid, secretReader } from './node/secret-file.ts';
 export { NodeSqliteConnection } from './node/sqlite-connection.ts';
+export { decodeText, readTextFile } from './node/text-file.ts';
 export { connectingTls, listeningTls } from './node/tls-options.ts';
 export { makeDataDirectory } from './run/data-directory.ts';
 // The token of a fleet, for the tools of operators.

@@ -24,6 +24,12 @@ export const errorTable = {
 		status: 500,
 		remedy: 'Fix the configuration and restart.',
 	},
+	FLOTILLA_FILE_ENCODING: {
+		when: 'A file or the standard input is not UTF-8.',
+		effect: 'none',
+		status: 500,
+		remedy: 'Save it with that encoding, not as UTF-16 or Windows-1252.',
+	},
 	FLOTILLA_MODULE_FAILED: {
 		when: 'A module of the app cannot be loaded: it has a syntax error, imports something that is missing, or throws.',
 		effect: 'none',

@@ -49,7 +49,7 @@ export async function importedModule(
 	checkArguments(file, options);
 	const notes = new Notes();
 	const selection = new Selection(options.only);
-	const read = file.endsWith('.proto')
+	const read = /\.proto$/i.test(file)
 		? readProto(file, options.include ?? [], { notes, selection })
 		: await readOpenApi(file, options.include ?? [], { notes, selection });
 	selection.checkUsed();

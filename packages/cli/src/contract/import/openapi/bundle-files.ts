@@ -1,8 +1,9 @@
-import { existsSync, readFileSync, realpathSync } from 'node:fs';
+import { existsSync, realpathSync } from 'node:fs';
 import { dirname, join, relative, sep } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { bundle, type FileInfo } from '@apidevtools/json-schema-ref-parser';
 import { UsageError } from '@flotilla/server/cli';
+import { readTextFile } from 'flotilla/engine';
 import { parse } from 'yaml';
 import type { Notes } from '../notes.ts';
 
@@ -25,15 +26,15 @@ export async function bundleFiles(
 		join(realpathSync(one), sep),
 	);
 	let outside: string | undefined;
-	const read = ({ url }: FileInfo): Buffer => {
+	const read = ({ url }: FileInfo): string => {
 		const path = realpathSync(fileURLToPath(url));
-		if (path === root) return readFileSync(path);
+		if (path === root) return readTextFile(path);
 		if (!directories.some((directory) => path.startsWith(directory))) {
 			outside = path;
 			throw new Error('Not read.');
 		}
 		notes.add(relative(dirname(file), path), 'Parts of another file may be included');
-		return readFileSync(path);
+		return readTextFile(path);
 	};
 	return bundle(pathToFileURL(file).href, {
 		parse: { yaml: { parse: parseYaml } },

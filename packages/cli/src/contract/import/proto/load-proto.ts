@@ -2,6 +2,7 @@ import { realpathSync, statSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { UsageError } from '@flotilla/server/cli';
+import { readTextFile } from 'flotilla/engine';
 import protobuf from 'protobufjs';
 import type { Notes } from '../notes.ts';
 
@@ -24,9 +25,11 @@ export function loadServices(
 	const root = new protobuf.Root();
 	root.resolvePath = (origin, target) => {
 		if (origin === '') return path;
-		const candidates = target.endsWith('.proto') ? [...directories, dirname(origin)] : [];
+		const candidates = /\.proto$/i.test(target) ? [...directories, dirname(origin)] : [];
 		const found = candidates.map((directory) => join(directory, target)).find(isFile);
 		if (found === undefined) missing.add(target);
+		// The parser reads the file itself, and would replace what is not UTF-8.
+		else readTextFile(found);
 		return found === undefined ? null : realpathSync(found);
 	};
 	try {

@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs';
+import { readTextFile } from 'flotilla/engine';
 import { capitalized } from 'flotilla/gateway';
 import type protobuf from 'protobufjs';
 import type { ImportedApi, ImportedContract, ImportedOperation } from '../imported-api.ts';
@@ -15,8 +15,9 @@ export function readProto(
 	includes: readonly string[],
 	reading: Reading,
 ): ImportedApi {
+	const text = readTextFile(file);
 	const services = loadServices(file, includes, reading.notes);
-	const exported = readRules(readFileSync(file, 'utf8'), reading);
+	const exported = readRules(text, reading);
 	if (exported !== undefined) return exported;
 	const messages = new MessageReader(reading.notes);
 	const names = new Names();

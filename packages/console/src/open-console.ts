@@ -1,8 +1,9 @@
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
+import { readTextFile } from 'flotilla/engine';
 import type { ConsoleOptions } from './options.ts';
 
 const RETRY_MS = 5_000;
@@ -52,7 +53,7 @@ async function startWhenVisited(
 }
 
 function keptToken(file: string): string {
-	const kept = existsSync(file) ? readFileSync(file, 'utf8').trim() : '';
+	const kept = existsSync(file) ? readTextFile(file).trim() : '';
 	if (kept !== '') return kept;
 	const token = randomBytes(32).toString('base64url');
 	writeFileSync(file, `${token}\n`, { mode: 0o600 });

@@ -3,6 +3,7 @@ import { readFile } from 'node:fs/promises';
 import type { Socket } from 'node:net';
 import { createServer, type Server, type TLSSocket } from 'node:tls';
 import { FlotillaError } from 'flotilla';
+import { decodeText } from 'flotilla/engine';
 import { BackgroundTask } from 'flotilla/feature';
 import { RateLimiter } from 'flotilla/gateway';
 import type { Fleet, TlsOptions } from 'flotilla/run';
@@ -125,7 +126,7 @@ export class GatewayTls {
 async function read({ files, authority }: GatewayTlsParts): Promise<readonly string[]> {
 	if ('current' in files) return materialOf(files.current());
 	const paths = [files.certificate, files.privateKey, ...(authority ? [authority] : [])];
-	return Promise.all(paths.map((path) => readFile(path, 'utf8')));
+	return Promise.all(paths.map(async (path) => decodeText(await readFile(path), path)));
 }
 
 function materialOf({ certificate = '', privateKey = '', authority = '' }: TlsOptions): string[] {

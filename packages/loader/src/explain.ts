@@ -19,6 +19,7 @@ const REMEDIES: readonly (readonly [problem: RegExp, remedy: string])[] = [
 		/does not provide an export named/,
 		'Correct the name. If it is a type, write `import type` or `export type`.',
 	],
+	[/is not valid UTF-8/, 'Save it with that encoding, not as UTF-16 or Windows-1252.'],
 	[/is not valid JSON|in JSON at|end of JSON/, 'Correct the JSON.'],
 	[
 		/Invalid or unexpected token\n.*@\w/,

@@ -1,5 +1,6 @@
 import { readFileSync, statSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
+import { placed } from './placed-error.ts';
 
 export function isFile(path: string): boolean {
 	try {
@@ -14,4 +15,19 @@ export function isFile(path: string): boolean {
 export function readText(url: string): string {
 	const path = fileURLToPath(url);
 	return isFile(path) ? readFileSync(path, 'utf8') : '';
+}
+
+const decoder = new TextDecoder('utf-8', { fatal: true });
+
+/**
+ * Decodes a file of the user, without its byte order mark. Node would replace the bytes of another encoding.
+ *
+ * @throws {SyntaxError} It is not UTF-8.
+ */
+export function decodeSource(bytes: Uint8Array, url: string): string {
+	try {
+		return decoder.decode(bytes);
+	} catch {
+		throw placed(new SyntaxError('The file is not valid UTF-8'), url, 1);
+	}
 }

@@ -2,6 +2,7 @@ import { isBuiltin } from 'node:module';
 import { join, relative, resolve, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { isFile } from './files.ts';
+import { consultedPaths } from './sources.ts';
 import { type CompilerOptions, compilerOptionsOf } from './tsconfig.ts';
 
 /** JSX cannot be loaded. Finding it lets the error say so. */
@@ -19,6 +20,17 @@ export function spellingsOf(path: string): readonly string[] {
 /** Returns the first existing file that one of the paths means. Declarations have nothing to run. */
 export function findFile(paths: readonly string[]): string | undefined {
 	return paths.flatMap(spellingsOf).find((path) => !path.endsWith('.d.ts') && isFile(path));
+}
+
+/**
+ * Returns the TypeScript beside a JavaScript file of the user, and otherwise the file. The compiler checks the former,
+ * and the latter may be left from an earlier run of it.
+ */
+export function sourceOf(path: string, importer?: string): string {
+	if (!/\.[mc]?js$/.test(path) || path.split(sep).includes('node_modules')) return path;
+	const source = path.replace(/js$/, 'ts');
+	consultedPaths.publish(source);
+	return source !== importer && isFile(source) ? source : path;
 }
 
 /** Returns the first existing declaration file that one of the paths means. */

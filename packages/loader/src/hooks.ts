@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs';
 import {
 	type LoadFnOutput,
 	type LoadHookSync,
@@ -6,6 +7,7 @@ import {
 } from 'node:module';
 import { compile } from './compile.ts';
 import { rememberLoaded } from './engine-syntax.ts';
+import { decodeSource } from './files.ts';
 import { jsonModuleSource, jsonModuleUrl } from './json-module.ts';
 import { isImported, resolveImport } from './resolve.ts';
 import { isInstalled, isSource, isTypeScript } from './sources.ts';
@@ -47,7 +49,9 @@ const load: LoadHookSync = (url, context, next) => {
 	if (!isSource(url)) return next(url, context);
 	if (!isTypeScript(url)) {
 		const loaded = next(url, context);
-		if (loaded.format === 'module') rememberLoaded({ url, code: textOf(loaded) });
+		const isText = /^(?:module|commonjs|json)$/.test(loaded.format ?? '');
+		const code = isText ? textOf(loaded, url) : '';
+		if (loaded.format === 'module') rememberLoaded({ url, code });
 		return loaded;
 	}
 	// The extension or package.json says so. `next` overwrites the context.
@@ -56,13 +60,16 @@ const load: LoadHookSync = (url, context, next) => {
 	const loaded = next(url, { ...context, format: 'module-typescript' });
 	// Another loader, such as tsx, has compiled it.
 	if (loaded.format !== 'module-typescript') return loaded;
-	const { code, isCommonJs, isOnlyStripped } = compile(url, textOf(loaded), mustBeModule);
+	const { code, isCommonJs, isOnlyStripped } = compile(url, textOf(loaded, url), mustBeModule);
 	const format = isCommonJs ? 'commonjs' : 'module';
 	// Node strips no types in node_modules.
 	const isLeftToNode = isOnlyStripped && !isInstalled(url);
 	return isLeftToNode ? { ...loaded, format: `${format}-typescript` } : { format, source: code };
 };
 
-function textOf({ source }: LoadFnOutput): string {
-	return typeof source === 'string' ? source : new TextDecoder().decode(source as Uint8Array);
+function textOf({ source }: LoadFnOutput, url: string): string {
+	if (typeof source !== 'string') return decodeSource(source as Uint8Array, url);
+	// For `require`, Node has decoded the file itself.
+	if (source.includes('\uFFFD')) decodeSource(readFileSync(new URL(url)), url);
+	return source;
 }

@@ -3,7 +3,8 @@
 export { cached } from './cache.ts';
 export { type Compiled, compile } from './compile.ts';
 export { explainLoadFailure, isLoadFailure, placesOf } from './explain.ts';
-export { aliasesOf, findFile } from './find-file.ts';
+export { decodeSource } from './files.ts';
+export { aliasesOf, findFile, sourceOf } from './find-file.ts';
 export { installLoader, toJavaScript } from './hooks.ts';
 export { importEntry, unlessStalled } from './import-entry.ts';
 export { consultedPaths, isSource } from './sources.ts';

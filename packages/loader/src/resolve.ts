@@ -7,23 +7,44 @@ import {
 	findFile,
 	isPath,
 	matchOf,
+	sourceOf,
 	spellingsOf,
 } from './find-file.ts';
 import { entriesOfPackage, publishPackageJson } from './packages.ts';
 import { lineAt, placed } from './placed-error.ts';
-import { consultedPaths, isSource } from './sources.ts';
+import { consultedPaths, isSource, isTypeScript } from './sources.ts';
 import { compilerOptionsOf } from './tsconfig.ts';
 
 const NOT_FOUND = ['ERR_MODULE_NOT_FOUND', 'ERR_UNSUPPORTED_DIR_IMPORT', 'MODULE_NOT_FOUND'];
 /** Node rejects aliases such as `@domain` and `#domain` without looking for a package. */
 const NO_PACKAGE = ['ERR_INVALID_MODULE_SPECIFIER', 'ERR_PACKAGE_IMPORT_NOT_DEFINED'];
+const RESOLVED = /\.resolve\(\s*['"`]([^'"`\n]+)/g;
 const IMPORTED = /\b(?:from|import|require)\s*(?:\(\s*)?['"`]([^'"`\n]+)/g;
 
 /**
  * Resolves an import of the user as TypeScript does: by the aliases of tsconfig.json, then by Node's rules, then by
- * other spellings of the path that Node has missed.
+ * other spellings of the path that Node has missed. TypeScript counts before the JavaScript beside it.
  */
 export const resolveImport: ResolveHookSync = (specifier, context, next) => {
+	const found = resolveFile(specifier, context, next);
+	if (!isSource(found.url) || isTypeScript(found.url)) return found;
+	const [url, importer = ''] = [new URL(found.url), context.parentURL];
+	const path = fileURLToPath(url);
+	const source = sourceOf(path, isSource(importer) ? fileURLToPath(importer) : undefined);
+	// With `import.meta.resolve` or `require.resolve`, a module may ask for the compiled script of a page.
+	if (source === path || (isSource(importer) && isOnlyResolved(specifier, importer))) return found;
+	const isRequired = context.conditions.includes('require');
+	return next(isRequired ? source : pathToFileURL(source) + url.search, context);
+};
+
+function isOnlyResolved(specifier: string, importer: string): boolean {
+	const resolved = readText(importer).matchAll(RESOLVED);
+	return (
+		resolved.some(([, one]) => one === specifier) && lineOfImport(specifier, importer) === undefined
+	);
+}
+
+const resolveFile: ResolveHookSync = (specifier, context, next) => {
 	const importer = context.parentURL ?? '';
 	// A tsconfig.json is the importer of its bases, which must be found before its aliases are known.
 	const isOfUser = isSource(importer) && !importer.endsWith('.json');

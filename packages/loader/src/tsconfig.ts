@@ -2,7 +2,7 @@ import { lstatSync, readFileSync, statSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { basename, dirname, isAbsolute, join, resolve } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
-import { isFile } from './files.ts';
+import { decodeSource, isFile } from './files.ts';
 import { type IncludedFiles, includes } from './included-files.ts';
 import { lineAt, placed } from './placed-error.ts';
 import { consultedPaths, isInstalled, isTypeScript } from './sources.ts';
@@ -141,8 +141,7 @@ const TRAILING_COMMA = /("(?:\\.|[^"\\])*")|,(?=\s*[}\]])/g;
 function read(file: string, project: string = dirname(file)): Tsconfig {
 	consultedPaths.publish(file);
 	const blank = (text: string, string?: string): string => string ?? text.replaceAll(/./g, ' ');
-	const json = readFileSync(file, 'utf8')
-		.replace(/^\uFEFF/, '')
+	const json = decodeSource(readFileSync(file), pathToFileURL(file).href)
 		.replaceAll(COMMENT, blank)
 		.replaceAll(TRAILING_COMMA, blank);
 	const tsconfig = parsed(file, json, project);

@@ -36,7 +36,7 @@ export function copiedFiles(paths: readonly string[], packages: Iterable<string>
 
 function reasonToLeaveOut(path: string, named: ReadonlySet<string>): string | undefined {
 	const name = basename(path);
-	const isKey = name.endsWith('.pem') && readFileSync(path, 'utf8').includes('PRIVATE KEY');
+	const isKey = /\.pem$/i.test(name) && readFileSync(path, 'utf8').includes('PRIVATE KEY');
 	const isToken = /^[^.]*(?:token|secret|password)$/.test(name) && statSync(path).isFile();
 	if (isKey || /^\.env|\.(?:env|key)$/.test(name) || isToken) return 'it may be a secret';
 	if (/\.snapshot(?:\.partial)?$/.test(name)) return 'it is a backup';

@@ -1,7 +1,14 @@
 import { readFileSync } from 'node:fs';
 import { isAbsolute } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
-import { aliasesOf, compile, explainLoadFailure, findFile } from '@flotilla/loader';
+import {
+	aliasesOf,
+	compile,
+	decodeSource,
+	explainLoadFailure,
+	findFile,
+	sourceOf,
+} from '@flotilla/loader';
 import type { Plugin } from 'rolldown';
 import { ownerOf } from './layout.ts';
 
@@ -19,7 +26,10 @@ export function typescriptPlugin(): Plugin {
 			if (!isOfUser(importer ?? specifier)) return null;
 			const aliased = importer && findFile(aliasesOf(specifier, pathToFileURL(importer).href));
 			const path = specifier.startsWith('file:') ? fileURLToPath(specifier) : specifier;
-			const found = await this.resolve(aliased ?? path, importer, { kind });
+			const named = await this.resolve(aliased ?? path, importer, { kind });
+			// The entries are the files that a start or a worker asks for.
+			const id = named && importer && !named.external ? sourceOf(named.id, importer) : named?.id;
+			const found = id && id !== named?.id ? await this.resolve(id, importer, { kind }) : named;
 			if (found === null || !isOfUser(found.id) || !/\.m?ts$/.test(found.id)) return found;
 			const module = modules.get(found.id) ?? compiled(found.id);
 			modules.set(found.id, module);
@@ -40,7 +50,8 @@ export function typescriptPlugin(): Plugin {
 
 function compiled(file: string): ReturnType<typeof compile> {
 	try {
-		return compile(pathToFileURL(file).href, readFileSync(file, 'utf8'));
+		const url = pathToFileURL(file).href;
+		return compile(url, decodeSource(readFileSync(file), url));
 	} catch (cause) {
 		// The bundler would print the stack.
 		throw Object.assign(new Error(explainLoadFailure(cause)), { stack: '' });

@@ -12,6 +12,18 @@ export async function boundedText(
 	chunks: AsyncIterable<Uint8Array> | null,
 	what: string,
 ): Promise<string> {
+	return (await boundedBytes(chunks, what)).toString('utf8');
+}
+
+/**
+ * Reads at most 64 MiB.
+ *
+ * @throws {UsageError} There are more.
+ */
+export async function boundedBytes(
+	chunks: AsyncIterable<Uint8Array> | null,
+	what: string,
+): Promise<Buffer> {
 	const read: Uint8Array[] = [];
 	let bytes = 0;
 	for await (const chunk of chunks ?? []) {
@@ -19,5 +31,5 @@ export async function boundedText(
 		if (bytes > TEXT_BYTES_MAX) throw new UsageError(`${what} is longer than 64 MiB.`);
 		read.push(chunk);
 	}
-	return Buffer.concat(read).toString('utf8');
+	return Buffer.concat(read);
 }

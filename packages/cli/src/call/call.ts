@@ -1,6 +1,6 @@
 import { duration, exitCodes, Interruption, printRows, UsageError } from '@flotilla/server/cli';
 import { serverEvents } from 'flotilla/client';
-import { boundedText } from './bounded-text.ts';
+import { boundedBytes, boundedText } from './bounded-text.ts';
 import { type DescribedOperation, findOperation, operationsOf } from './openapi-operations.ts';
 import { type CallRequest, requestOf } from './request.ts';
 import { jsonText, type Problem, problemText } from './result-view.ts';
@@ -64,7 +64,7 @@ export async function readInput(
 	json: string | undefined,
 ): Promise<Readonly<Record<string, unknown>>> {
 	if (json === undefined) return {};
-	const text = json === '-' ? await boundedText(process.stdin, 'Standard input') : json;
+	const text = json === '-' ? await standardInput() : json;
 	let input: unknown;
 	try {
 		input = JSON.parse(text);
@@ -75,6 +75,12 @@ export async function readInput(
 		return input as Readonly<Record<string, unknown>>;
 	}
 	throw new UsageError('The input must be a JSON object, such as {"id":"7"}.');
+}
+
+async function standardInput(): Promise<string> {
+	const name = 'Standard input';
+	const { decodeText } = await import('flotilla/engine');
+	return decodeText(await boundedBytes(process.stdin, name), name);
 }
 
 export async function describedOperation(

@@ -1,12 +1,12 @@
-import { readFileSync } from 'node:fs';
 import { UsageError } from '@flotilla/server/cli';
+import { readTextFile } from 'flotilla/engine';
 import type { Usage } from '../load/usage.ts';
 import type { Measurement } from './plan.ts';
 
 /** @throws {UsageError} The file is not one of `flotilla load --out`. */
 export function readMeasurement(path: string): Measurement {
 	try {
-		const { format, rate, processes } = JSON.parse(readFileSync(path, 'utf8'));
+		const { format, rate, processes } = JSON.parse(readTextFile(path));
 		if (format !== 1) throw new Error(`its format is ${format}, not 1`);
 		const hasProcesses =
 			Array.isArray(processes) && processes.length > 0 && processes.every(isUsage);

@@ -1,11 +1,10 @@
-import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { createSecureContext } from 'node:tls';
 import type { ConsoleOptions } from '@flotilla/console';
 import { openCollector } from '@flotilla/opentelemetry/collector';
 import { followSecret, UsageError, warn } from '@flotilla/server/cli';
 import { telemetryDirectory } from '@flotilla/server/project';
-import { checkTokens } from 'flotilla/engine';
+import { checkTokens, readTextFile } from 'flotilla/engine';
 import { main } from 'flotilla/run';
 import { serveConsole } from '../console/serve.ts';
 import { isLoopback } from '../dev/developer.ts';
@@ -68,7 +67,7 @@ function tlsOf(request: CollectRequest): ConsoleOptions['tls'] {
 		throw new UsageError('HTTPS needs both --tls-certificate and --tls-private-key.');
 	}
 	try {
-		createSecureContext({ cert: readFileSync(certificate), key: readFileSync(privateKey) });
+		createSecureContext({ cert: readTextFile(certificate), key: readTextFile(privateKey) });
 	} catch (error) {
 		throw new UsageError(
 			`${certificate} and ${privateKey} are not a certificate and its key, so nothing was started: ${(error as Error).message}`,

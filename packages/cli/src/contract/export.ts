@@ -1,8 +1,8 @@
-import { readFileSync } from 'node:fs';
 import { exitCodes, findProject, UsageError } from '@flotilla/server/cli';
 import { findContracts, lockPath, readLock } from '@flotilla/server/project';
 import { readSettings } from '@flotilla/server/settings';
 import type { Contract } from 'flotilla';
+import { readTextFile } from 'flotilla/engine';
 import {
 	asyncApiDocument,
 	type DocumentOptions,
@@ -100,7 +100,7 @@ function print(text: string): Promise<void> {
 function compare(path: string, document: unknown, parse: (text: string) => unknown): number {
 	let kept: unknown;
 	try {
-		kept = parse(readFileSync(path, 'utf8'));
+		kept = parse(readTextFile(path));
 	} catch (error) {
 		console.error(`${path} is stale: it cannot be read (${(error as Error).message}).`);
 		return exitCodes.found;

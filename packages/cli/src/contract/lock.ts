@@ -1,4 +1,4 @@
-import { text } from 'node:stream/consumers';
+import { buffer } from 'node:stream/consumers';
 import { exitCodes, paint, printRows, shownPath, table, UsageError } from '@flotilla/server/cli';
 import {
 	type FoundContracts,
@@ -7,6 +7,7 @@ import {
 	parseLock,
 	readLock,
 } from '@flotilla/server/project';
+import { decodeText } from 'flotilla/engine';
 import { lockAggregates } from 'flotilla/event-sourcing';
 import {
 	type ContractChange,
@@ -62,7 +63,7 @@ export async function diff(
 	const given = old === undefined ? undefined : await lockAt(old);
 	let after: ContractsLock;
 	let before = given;
-	if (now?.endsWith('.json')) after = await lockAt(now);
+	if (now?.toLowerCase().endsWith('.json')) after = await lockAt(now);
 	else {
 		const found = await findContracts(now);
 		const own = readLock(lockPath(found.directory));
@@ -93,8 +94,9 @@ function partyNamed(name: string): Party {
 }
 
 async function lockAt(path: string): Promise<ContractsLock> {
-	if (path === '-') return parseLock(await text(process.stdin), 'The standard input');
-	return readLock(path) ?? noLock(path);
+	if (path !== '-') return readLock(path) ?? noLock(path);
+	const name = 'The standard input';
+	return parseLock(decodeText(await buffer(process.stdin), name), name);
 }
 
 function noLock(path: string): never {

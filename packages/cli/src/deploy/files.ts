@@ -1,6 +1,7 @@
-import { existsSync, globSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, globSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { UsageError } from '@flotilla/server/cli';
+import { readTextFile } from 'flotilla/engine';
 import { stringify } from 'yaml';
 import { writeText } from '../contract/write-text.ts';
 
@@ -40,7 +41,7 @@ export function syncFiles(
 ): readonly FileState[] {
 	const header = `${MADE_BY} ${target}\` for ${app}. Remove this line to keep your own changes.\n`;
 	const read = (path: string): string | undefined =>
-		existsSync(path) ? readFileSync(path, 'utf8').replaceAll('\r\n', '\n') : undefined;
+		existsSync(path) ? readTextFile(path).replaceAll('\r\n', '\n') : undefined;
 	const wanted = new Map(Object.entries(files).map(([name, text]) => [join(out, name), text]));
 	const unmanaged = wanted
 		.keys()

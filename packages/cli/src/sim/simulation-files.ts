@@ -1,6 +1,7 @@
 import { readdirSync, statSync } from 'node:fs';
 import { basename, dirname, join, resolve, sep } from 'node:path';
 import { pathToFileURL } from 'node:url';
+import { sourceOf } from '@flotilla/loader';
 import { shownPath, UsageError } from '@flotilla/server/cli';
 import { generatedName, type Regression, readRegression } from '@flotilla/simulator';
 
@@ -31,7 +32,7 @@ export interface FoundSimulations {
 export function findSimulations(path: string, app?: string): FoundSimulations {
 	const whole = resolve(path);
 	if (isDirectory(whole, path)) {
-		const files = [...filesBelow(whole)].filter((file) => SIMULATION.test(file));
+		const files = [...filesBelow(whole)].filter(isSimulation);
 		if (files.length > 0)
 			return { files: files.map(urlOf), ...(app?.startsWith(whole + sep) && { app: urlOf(app) }) };
 		if (app !== undefined) return { files: [urlOf(app)], isApp: true, impliedApp: urlOf(app) };
@@ -39,7 +40,7 @@ export function findSimulations(path: string, app?: string): FoundSimulations {
 			`There is no *.sim.ts below ${path}, and no module with an app. Name the module that exports your app by default, or write a simulation.\n\n${EXAMPLE}`,
 		);
 	}
-	if (whole.endsWith('.json')) return simulationsOfRegression(whole);
+	if (/\.json$/i.test(whole)) return simulationsOfRegression(whole);
 	return { files: [urlOf(whole)], ...(!SIMULATION.test(whole) && { isApp: true }) };
 }
 
@@ -91,12 +92,18 @@ function simulationsOfRegression(path: string): FoundSimulations {
 	if (regression.module !== undefined)
 		return { files: [urlOf(join(directory, regression.module))], regression };
 	const files = readdirSync(directory)
-		.filter((name) => SIMULATION.test(name))
-		.map((name) => urlOf(join(directory, name)));
+		.map((name) => join(directory, name))
+		.filter(isSimulation)
+		.map(urlOf);
 	if (files.length > 0) return { files, regression };
 	throw new UsageError(
 		`${basename(path)} belongs to a simulation in ${shownPath(directory)}, where there is no *.sim.ts.`,
 	);
+}
+
+/** The compiled copy of a simulation would run it a second time. */
+function isSimulation(path: string): boolean {
+	return SIMULATION.test(path) && sourceOf(path) === path;
 }
 
 function urlOf(path: string): string {

@@ -1,4 +1,3 @@
-import { readFileSync } from 'node:fs';
 import { basename, extname, resolve } from 'node:path';
 import {
 	type Explanation,
@@ -10,6 +9,7 @@ import {
 	verifyHistory,
 } from '@flotilla/checkers';
 import { exitCodes, paint, printRows, shownPath, UsageError } from '@flotilla/server/cli';
+import { readTextFile } from 'flotilla/engine';
 import { writeText } from '../contract/write-text.ts';
 
 /** The arguments of `flotilla verify`. */
@@ -44,7 +44,7 @@ const HEADER_LENGTH = 10_000;
  */
 export function verify(path: string, options: VerifyArguments): number {
 	const text = read(path);
-	const format = options.format ?? formatOfEnding[extname(path)];
+	const format = options.format ?? formatOfEnding[extname(path).toLowerCase()];
 	const { model, budget, consistency, json = false } = options;
 	if (model !== undefined && !Object.hasOwn(verifiable, model)) {
 		throw new UsageError(`There is no model '${model}'. Choose one of:\n${models()}`);
@@ -73,7 +73,7 @@ const exitCodeOf = {
 
 function read(path: string): string {
 	try {
-		return readFileSync(path, 'utf8');
+		return readTextFile(path);
 	} catch (error) {
 		throw new UsageError(`${path} cannot be read: ${(error as Error).message}`);
 	}

@@ -1,11 +1,12 @@
 import { channel } from 'node:diagnostics_channel';
-import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
+import { existsSync, readdirSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { Migration } from '../database/migration.ts';
 import { migrationsOfFile } from '../database/migration-file.ts';
-import { FlotillaError } from '../errors/flotilla-error.ts';
+import { FlotillaError, isFlotillaError } from '../errors/flotilla-error.ts';
 import { inNumericOrder, isUndoName, numbersOf, withoutUndoFiles } from './migration-names.ts';
+import { readTextFile } from './text-file.ts';
 
 interface MigrationFile {
 	readonly name: string;
@@ -23,7 +24,7 @@ interface MigrationFile {
  *
  * @param directory Usually `new URL('../migrations', import.meta.url)`. A string is a path.
  * @throws {FlotillaError} `FLOTILLA_SERVICE_INVALID`: the directory cannot be read, a file has no place in the order, or a
- *   numbered entry would not run.
+ *   numbered entry would not run. `FLOTILLA_FILE_ENCODING`: a file is not UTF-8.
  */
 export function migrationsFrom(directory: URL | string): readonly Migration[] {
 	const path = typeof directory === 'string' ? resolve(directory) : fileURLToPath(directory);
@@ -33,6 +34,7 @@ export function migrationsFrom(directory: URL | string): readonly Migration[] {
 	try {
 		return filesIn(path).flatMap(({ name, path }) => migrationsOfFile(name, textOf(path)));
 	} catch (cause) {
+		if (isFlotillaError(cause, 'FLOTILLA_FILE_ENCODING')) throw cause;
 		throw unusable(path, (cause as Error).message, cause);
 	}
 }
@@ -88,8 +90,7 @@ function inJournalOrder(
 }
 
 function textOf(path: string): string {
-	// Unlike 'utf8', the decoder removes a byte order mark, and rejects other encodings.
-	return new TextDecoder('utf-8', { fatal: true }).decode(readFileSync(announced(path)));
+	return readTextFile(announced(path));
 }
 
 /** Reports a path to `flotilla dev`, which watches it. */

@@ -1,7 +1,8 @@
-import { readFileSync, realpathSync } from 'node:fs';
+import { realpathSync } from 'node:fs';
 import { isAbsolute } from 'node:path';
 import { FlotillaError, isFlotillaError } from '../errors/flotilla-error.ts';
 import { namesFile } from '../host/secrets.ts';
+import { readTextFile } from './text-file.ts';
 
 /**
  * Creates a function that returns the secret of a setting: the setting itself, or the current content of `file:/PATH`.
@@ -36,7 +37,7 @@ interface Content {
 function readComplete(path: string, last: Content | undefined): Content {
 	if (!isAbsolute(path)) throw new Error('its path must be absolute');
 	const target = realpathSync(path);
-	const text = readFileSync(target, 'utf8');
+	const text = readTextFile(target);
 	const secret = text.trim();
 	if (secret === '') throw new Error('it is empty');
 	if (secret.includes('-----BEGIN ')) {

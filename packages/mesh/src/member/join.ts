@@ -2,7 +2,7 @@ import { readFile } from 'node:fs/promises';
 import { isAbsolute } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { errorTable, FlotillaError, isFlotillaError } from 'flotilla';
-import { type Host, type Mesh, nodeHost } from 'flotilla/engine';
+import { decodeText, type Host, type Mesh, nodeHost } from 'flotilla/engine';
 import { controlClient } from '../control/control-client.ts';
 import { newPrivateKey, publicKeyOf } from '../identity/certificates.ts';
 import { authoritiesIn } from '../identity/join-token.ts';
@@ -154,10 +154,11 @@ async function join({ url, token: given, authorities, services }: Joining): Prom
 	}
 }
 
-function read(path: string): Promise<string> {
-	return readFile(path, 'utf8').catch(({ code }) =>
+async function read(path: string): Promise<string> {
+	const bytes = await readFile(path).catch(({ code }) =>
 		misconfigured(`${path} cannot be read: ${code}.`),
 	);
+	return decodeText(bytes, path);
 }
 
 function misconfigured(message: string): never {

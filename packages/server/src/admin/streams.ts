@@ -7,7 +7,8 @@ import {
 	allPages,
 	pages,
 } from 'flotilla/admin';
-import { linesOf } from '../lines.ts';
+import { decodeText } from 'flotilla/engine';
+import { byteLinesOf } from '../lines.ts';
 import { printRows } from '../terminal/print-rows.ts';
 import { quantity } from '../terminal/quantity.ts';
 import { table } from '../terminal/table.ts';
@@ -147,7 +148,7 @@ async function importStreams(
 	let [imported, read] = [0, 0];
 	try {
 		await using file = await open(path);
-		for await (const lines of batchesOf(linesOf(file.createReadStream()))) {
+		for await (const lines of batchesOf(textLinesOf(file.createReadStream(), path))) {
 			const [batch] = found(await client.import({ lines }, { service }), noAggregates(service));
 			imported += batch.imported;
 			read += lines.length;
@@ -163,6 +164,10 @@ async function importStreams(
 		options.json,
 		() => `${service} got ${quantity(imported, 'event')}, and had ${known} already.`,
 	);
+}
+
+async function* textLinesOf(chunks: AsyncIterable<Buffer>, path: string): AsyncIterable<string> {
+	for await (const line of byteLinesOf(chunks)) yield decodeText(line, path).replace(/\r?\n$/, '');
 }
 
 async function* batchesOf(lines: AsyncIterable<string>): AsyncIterable<readonly string[]> {

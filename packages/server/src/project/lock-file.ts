@@ -1,6 +1,6 @@
-import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type App, FlotillaError } from 'flotilla';
+import { readTextFile } from 'flotilla/engine';
 import { addFields, type ContractsLock } from 'flotilla/gateway';
 import { shownPath } from '../terminal/shown-path.ts';
 import { UsageError } from '../usage-error.ts';
@@ -24,7 +24,7 @@ export function lockPath(directory: string): string {
 export function readLock(path: string): ContractsLock | undefined {
 	let text: string;
 	try {
-		text = readFileSync(path, 'utf8');
+		text = readTextFile(path);
 	} catch (error) {
 		if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
 		throw new UsageError(`${shownPath(path)} cannot be read: ${(error as Error).message}`);

@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
+import { readTextFile } from 'flotilla/engine';
 import { truncated } from '../kernel/truncated.ts';
 import type { FaultSelection } from '../scenario/swarm.ts';
 import type { SimulateOptions } from '../simulation/options.ts';
@@ -166,7 +167,7 @@ export function replayOptionsOf({
 export function readRegression(path: string): Regression {
 	let value: Partial<Regression>;
 	try {
-		value = JSON.parse(readFileSync(path, 'utf8'), reviveInfinity) as Partial<Regression>;
+		value = JSON.parse(readTextFile(path), reviveInfinity) as Partial<Regression>;
 	} catch (error) {
 		throw new TypeError(`${path} is not a regression: ${(error as Error).message}`);
 	}

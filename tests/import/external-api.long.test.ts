@@ -162,9 +162,9 @@ test('server-sent events are a stream', async () => {
 
 const appUrl = import.meta.resolve('./testing-billing.ts');
 
-test('under faults, jobs and sagas charge once, and a command without a key shows its repetitions', async () => {
-	let notices = 0;
+test('under faults, jobs and sagas charge once, and a command without a key is never repeated', async () => {
 	for (let seed = 1; seed <= 4; seed++) {
+		let notices = 0;
 		const { failures } = await simulate(
 			appUrl,
 			{ seed, expectedErrors: [/together|ATOMIC/] },
@@ -189,7 +189,10 @@ test('under faults, jobs and sagas charge once, and a command without a key show
 						billing[number % 2 ? 'later' : 'inSteps'](input, { idempotencyKey: input.order }),
 					);
 				});
-				await world.retry(() => billing.notify(order, { idempotencyKey: 'a' }));
+				await assert.rejects(
+					world.retry(() => billing.notify(order, { idempotencyKey: 'a' })),
+					{ code: 'FLOTILLA_EXTERNAL_IN_DOUBT', effect: 'unknown' },
+				);
 				await world.healed();
 				await assert.rejects(billing.together(order));
 				assert.equal((await world.retry(() => Readable.from(billing.rates()).toArray())).length, 2);
@@ -200,8 +203,8 @@ test('under faults, jobs and sagas charge once, and a command without a key show
 			},
 		);
 		assert.deepEqual(failures, []);
+		assert.ok(notices <= 1);
 	}
-	assert.ok(notices > 4);
 });
 
 test('a generated workload needs no double, and a scenario learns how to add one', async () => {

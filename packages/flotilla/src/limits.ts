@@ -368,7 +368,7 @@ export const limitTable = {
 		max: Infinity as number,
 		unit: 'count',
 		description:
-			'Attempts of a step, after which its saga has failed: by default about eight hours. Outages do not count. `retry` of a step overrides it.',
+			'Attempts of a step, after which its saga has failed: by default about six hours. Outages do not count. `retry` of a step overrides it.',
 	},
 	sagaCompensationAttempts: {
 		min: 1,
@@ -376,7 +376,7 @@ export const limitTable = {
 		max: Infinity as number,
 		unit: 'count',
 		description:
-			'Attempts of a compensation, after which its saga has failed: by default about an hour. Outages do not count.',
+			'Attempts of a compensation, after which its saga has failed: by default about 45 minutes. Outages do not count.',
 	},
 	sagaBackoffMaxMs: {
 		min: 1_000,

@@ -36,6 +36,8 @@ export interface InvokeOptions {
 	readonly principal?: Principal | undefined;
 	/** Set only by a gateway, and for a call from another instance: see `CallOrigin.clientAddress`. */
 	readonly clientAddress?: string | undefined;
+	/** Set only for a job and for a call from another instance: see `CallContext.operatorRetries`. */
+	readonly operatorRetries?: number | undefined;
 	/** Set only by a gateway: cancelled when its client leaves. A request may make several calls, so none cancels it. */
 	readonly cancelledBy?: Cancellation | undefined;
 	/** Set only by a gateway: the span that causes the call. */
@@ -76,6 +78,8 @@ export class CallContext implements Context {
 	readonly isIncoming: boolean;
 	/** The address of the client whose request causes the call, if it came through a gateway. */
 	readonly clientAddress: string | undefined;
+	/** How often an operator has retried the failed work that causes the call. Each time permits one more request that is in doubt. */
+	readonly operatorRetries: number;
 	readonly principal: Principal | undefined;
 	readonly peer: string | undefined;
 	readonly isExternal: boolean;
@@ -130,6 +134,7 @@ export class CallContext implements Context {
 			parts.saga !== undefined;
 		this.isIncoming = parts.isIncoming === true;
 		this.clientAddress = above.clientAddress;
+		this.operatorRetries = above.operatorRetries ?? 0;
 		this.principal = parts.principal;
 		this.peer = parts.peer;
 		this.isExternal = parts.isExternal;
@@ -274,6 +279,7 @@ export interface CallContextParts {
 	/** For a call without a parent in this process. */
 	readonly isAccepted?: boolean | undefined;
 	readonly clientAddress?: string | undefined;
+	readonly operatorRetries?: number | undefined;
 	readonly cancellation: Cancellation;
 	readonly depth: number;
 	readonly input: unknown;

@@ -354,6 +354,7 @@ export class CallPipeline {
 			isIncoming: options?.remote !== undefined,
 			isAccepted: options?.remote?.isAccepted,
 			clientAddress: options?.clientAddress,
+			operatorRetries: options?.operatorRetries,
 			depth: parent instanceof CallContext ? parent.depth + 1 : (options?.remote?.depth ?? 0),
 			input: current.value,
 			sent,

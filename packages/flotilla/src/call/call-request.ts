@@ -39,6 +39,8 @@ export interface CallRequest {
 	readonly isAccepted?: boolean | undefined;
 	/** The address of the client whose request causes the call. */
 	readonly clientAddress?: string | undefined;
+	/** See `CallContext.operatorRetries`; 0 if absent. */
+	readonly operatorRetries?: number | undefined;
 	readonly idempotencyKey?: string | undefined;
 	/** Whether the command must already have a result, and does not run. */
 	readonly onlyRecorded?: boolean | undefined;
@@ -142,6 +144,7 @@ function optionsText(request: CallRequest): string {
 		principal: request.principal,
 		principalToken: request.principalToken,
 		clientAddress: request.clientAddress,
+		operatorRetries: request.operatorRetries,
 		idempotencyKey: request.idempotencyKey,
 		transaction: request.transaction,
 		credit: request.credit,
@@ -181,6 +184,7 @@ export function decodeRequest(body: Uint8Array): CallRequest {
 		priority: (flags & flag.background) !== 0 ? 'background' : undefined,
 		isAccepted: (flags & flag.accepted) !== 0 || undefined,
 		clientAddress: optional(options, 'clientAddress', text),
+		operatorRetries: optional(options, 'operatorRetries', whole),
 		idempotencyKey: optional(options, 'idempotencyKey', text),
 		onlyRecorded: (flags & flag.onlyRecorded) !== 0 || undefined,
 		followsCommand: (flags & flag.followsCommand) !== 0 || undefined,

@@ -132,6 +132,7 @@ function optionsOf(
 		job: jobOf(request, incoming),
 		cancellation,
 		clientAddress: request.clientAddress,
+		operatorRetries: request.operatorRetries,
 		remote: { peer: from, depth, priority, branch, isAccepted: request.isAccepted },
 		wire: true,
 		onReplay,

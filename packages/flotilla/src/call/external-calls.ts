@@ -24,6 +24,8 @@ interface ExternalParts {
 	readonly host: Pick<Host, 'clock' | 'random'>;
 	readonly limits: Limits;
 	readonly log: Logger;
+	/** Runs `send` at most once for the idempotency key of the call. */
+	readonly sendOnce: (call: CallContext, send: () => Promise<unknown>) => Promise<unknown>;
 }
 
 /** Errors after which no byte of a request can have left. */
@@ -56,13 +58,21 @@ export class ExternalCalls {
 	}
 
 	async #send(input: unknown, call: CallContext): Promise<unknown> {
-		const { operation, command } = call;
+		const { operation } = call;
 		if (call.branch !== undefined) {
 			const message = `${operation.address} was not called: an external API cannot take part in \`atomic\`.`;
 			throw new FlotillaError('FLOTILLA_ATOMIC_CALL', message, {
 				details: { operation: operation.address },
 			});
 		}
+		const send = (): Promise<unknown> => this.#attempts(input, call);
+		return isSafeToRepeat(this.#api.contract, operation) || call.hasNewKey
+			? send()
+			: this.#parts.sendOnce(call, send);
+	}
+
+	async #attempts(input: unknown, call: CallContext): Promise<unknown> {
+		const { operation, command } = call;
 		const request = this.#requestOf(input, call);
 		const policy = this.#policyOf(call);
 		/** The attempts that are in flight, or may have taken effect. */
@@ -199,8 +209,7 @@ function finalError(
 		});
 	}
 	if (!isFlotillaError(error)) return error;
-	// The server has reported success, and each repetition would end in the same way.
-	const mustNotRepeat = !isSafe && error.code === 'FLOTILLA_OUTPUT_INVALID';
+	const mustNotRepeat = !isSafe && effect !== 'none';
 	const details = { ...error.details, operation: address, ...(mustNotRepeat && { mustNotRepeat }) };
 	return new FlotillaError(error.code, bareMessage(error), { effect, details, cause: error.cause });
 }

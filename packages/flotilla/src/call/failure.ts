@@ -117,7 +117,8 @@ export function stackOf(thrown: unknown): string {
 /** Whether an error means the same to every caller further up: retry later, with a token, or never. */
 function passesOn(code: ErrorCode): boolean {
 	if (code === 'FLOTILLA_NONDETERMINISTIC_RETRY' || code === 'FLOTILLA_CONFIGURATION') return true;
-	if (code === 'FLOTILLA_TRANSACTION_TOO_LARGE') return true;
+	if (code === 'FLOTILLA_TRANSACTION_TOO_LARGE' || code === 'FLOTILLA_EXTERNAL_IN_DOUBT')
+		return true;
 	// Tokens come from the caller.
 	if (code === 'FLOTILLA_POSITION_INVALID' || code === 'FLOTILLA_POSITION_EXPIRED') return true;
 	return [401, 499, 503, 504].includes(errorTable[code].status);

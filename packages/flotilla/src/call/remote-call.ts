@@ -75,6 +75,7 @@ function requestOf(call: CallContext, { mesh }: ClientConnection): Encodable {
 		priority: call.priority === 'normal' ? undefined : call.priority,
 		isAccepted: call.isAccepted || undefined,
 		clientAddress: call.clientAddress,
+		operatorRetries: call.operatorRetries || undefined,
 		idempotencyKey: operation.kind === 'command' ? call.idempotencyKey : undefined,
 		onlyRecorded: call.onlyRecorded || undefined,
 		followsCommand: call.followsCommand || undefined,

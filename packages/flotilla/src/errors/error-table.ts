@@ -79,7 +79,14 @@ export const errorTable = {
 		effect: 'unknown',
 		status: 503,
 		remedy:
-			'Retry later. If the effect is unknown, a command that the API does not deduplicate may then take effect twice.',
+			'Retry later. If the effect is unknown and the API does not deduplicate the command, first check there whether it took effect.',
+	},
+	FLOTILLA_EXTERNAL_IN_DOUBT: {
+		when: 'A retry reached a command that its external API does not deduplicate, and an earlier attempt has sent it without learning the outcome.',
+		effect: 'unknown',
+		status: 409,
+		remedy:
+			'Check in the external system whether it took effect. To send it again, retry the failed job or saga, or use a new idempotency key.',
 	},
 	FLOTILLA_EXTERNAL_REJECTED: {
 		when: 'An external API responded with an error or a redirect that its contract does not declare.',

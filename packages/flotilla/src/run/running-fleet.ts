@@ -171,6 +171,7 @@ export class RunningFleet implements Fleet {
 		const external = parts.external?.externalApisFeature(neededApis, {
 			...parts,
 			calls,
+			units,
 		});
 		this.#features = [...(external ? [external] : []), ...features.map(({ instance }) => instance)];
 		for (const { handlers = {} } of this.#features) {

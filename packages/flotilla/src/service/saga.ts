@@ -17,7 +17,7 @@ export interface Saga<C, N extends Needs, U = never> {
 	 * Runs `run`, which may call services and external systems. Calls of services take effect once. Other effects may
 	 * happen again, unless the other side gets the step's `idempotencyKey`.
 	 *
-	 * Only a declared error rejects the step. After any other one, and after its timeout, it runs again. A
+	 * Only a declared error rejects the step. After any other one that a retry can heal, and after its timeout, it runs again. A
 	 * declared error after another call has taken effect is a bug: make one call with an effect in each step.
 	 *
 	 * @param run Its result is stored as JSON, at most 256 KiB. One that cannot be stored fails the saga without a retry.
@@ -49,7 +49,7 @@ export interface Saga<C, N extends Needs, U = never> {
 	 * Waits until a transaction of this service calls `t.signal(id, name, data)`. Resolves with `undefined` on timeout.
 	 *
 	 * Signals with the same name are queued, and each wait takes the next. One that does not match the schema is dropped with
-	 * a warning in the log.
+	 * a warning in the log. A wait that has lost a `Promise.race` takes none, unless the code awaits it again.
 	 */
 	wait<S extends Schema>(
 		name: string,
@@ -60,7 +60,7 @@ export interface Saga<C, N extends Needs, U = never> {
 
 	/**
 	 * Waits for the first signal with one of several names: `s.waitForAny({ approved: Approval, rejected: Reason })`. The others
-	 * stay queued. Use it instead of `Promise.race`, whose losing waits would still take their signals.
+	 * stay queued.
 	 */
 	waitForAny<S extends Readonly<Record<string, Schema>>>(
 		schemas: S,
@@ -120,7 +120,8 @@ export interface SagaStep {
 
 /**
  * The options of `s.tx`, which `s.step` has too. With the further option `output`, a synchronous schema, the result is
- * validated when it is stored and whenever it is replayed. Without it, nothing notices if an update changes its shape.
+ * validated when it is stored and whenever it is replayed. Without it, a version that changes the code of the saga
+ * or of the step cannot continue the sagas that have stored a result of it.
  *
  * @typeParam Handle The second argument of `compensate`.
  */

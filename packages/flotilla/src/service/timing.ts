@@ -24,7 +24,7 @@ type Times =
 			 * with all 24 hours runs in every hour that exists.
 			 */
 			readonly cron: string;
-			/** The time zone, such as `Europe/Berlin` or `UTC`. */
+			/** `UTC`, or the IANA name of a place, such as `Europe/Berlin`. Abbreviations and offsets are rejected. */
 			readonly timeZone: string;
 	  }
 	/** The interval in milliseconds, 1_000 or more. Runs are aligned to the Unix epoch. */

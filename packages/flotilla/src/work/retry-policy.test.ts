@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { type ErrorCode, errorTable } from '../errors/error-table.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import {
 	notStarted,
@@ -38,6 +39,23 @@ test('crashes lengthen the delay, and the last one fails the work under any poli
 
 test('an attempt that did not start never fails the work', () => {
 	assert.equal(delays({ maxAttempts: 1 }, notStarted('a reason.'))[4], 500);
+});
+
+test('only errors that each retry would get again fail the work at once, also as a cause', () => {
+	const isFinal = (code: ErrorCode) => {
+		const cause = new FlotillaError(code, 'It failed.');
+		return delays({}, new Error('wrapped', { cause }))[0] === undefined;
+	};
+	assert.deepEqual((Object.keys(errorTable) as ErrorCode[]).filter(isFinal).sort(), [
+		'FLOTILLA_EXTERNAL_IN_DOUBT',
+		'FLOTILLA_IDEMPOTENCY_KEY_EXPIRED',
+		'FLOTILLA_IDEMPOTENCY_KEY_INVALID',
+		'FLOTILLA_IDEMPOTENCY_KEY_REUSED',
+		'FLOTILLA_NONDETERMINISTIC_RETRY',
+		'FLOTILLA_RESULT_ERASED',
+		'FLOTILLA_SAGA_COMPENSATED',
+		'FLOTILLA_SAGA_TERMINATED',
+	]);
 });
 
 test('unlimited attempts survive JSON', () => {

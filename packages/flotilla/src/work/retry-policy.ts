@@ -49,7 +49,7 @@ export function withDefaults(
 
 /**
  * Decides what follows a failed attempt, for every kind of work. Work fails at once if it is too large for an engine,
- * or has called a saga that was terminated: each retry would get the same error.
+ * or must not be repeated.
  *
  * @param random Returns a number from 0 to 1. Called only for a policy with jitter.
  * @returns The delay until the next attempt in whole milliseconds, or `undefined` if the work has failed.
@@ -60,7 +60,6 @@ export function retryDelayMs(
 	random: () => number,
 ): number | undefined {
 	if (isTooLarge(error) || mustNotRepeat(error)) return undefined;
-	if (isFlotillaError(error, 'FLOTILLA_SAGA_TERMINATED')) return undefined;
 	const crash = isFlotillaError(error, 'FLOTILLA_WORK_CRASHED') ? error.details : undefined;
 	const hasStarted = !isFlotillaError(error) || error.details.notStarted !== true;
 	const hasFailed =

@@ -270,9 +270,9 @@ export interface LimitsConfig {
 	readonly sagaReplayChecks?: number | undefined;
 	/** Sagas of one command that an instance runs concurrently, for each call depth. Those that have run for 2 seconds do not count, up to 20 times as many. The others wait in the database. Must be an integer from 1 to 10000. Default: `500`. Variable: `FLOTILLA_LIMITS_SAGA_CONCURRENCY`. */
 	readonly sagaConcurrency?: number | undefined;
-	/** Attempts of a step, after which its saga has failed: by default about eight hours. Outages do not count. `retry` of a step overrides it. Must be an integer from 1 to Infinity. Default: `500`. Variable: `FLOTILLA_LIMITS_SAGA_STEP_ATTEMPTS`. */
+	/** Attempts of a step, after which its saga has failed: by default about six hours. Outages do not count. `retry` of a step overrides it. Must be an integer from 1 to Infinity. Default: `500`. Variable: `FLOTILLA_LIMITS_SAGA_STEP_ATTEMPTS`. */
 	readonly sagaStepAttempts?: number | undefined;
-	/** Attempts of a compensation, after which its saga has failed: by default about an hour. Outages do not count. Must be an integer from 1 to Infinity. Default: `66`. Variable: `FLOTILLA_LIMITS_SAGA_COMPENSATION_ATTEMPTS`. */
+	/** Attempts of a compensation, after which its saga has failed: by default about 45 minutes. Outages do not count. Must be an integer from 1 to Infinity. Default: `66`. Variable: `FLOTILLA_LIMITS_SAGA_COMPENSATION_ATTEMPTS`. */
 	readonly sagaCompensationAttempts?: number | undefined;
 	/** Longest delay between two attempts of a saga. `retry` of a step overrides it. Must be an integer from 1000 to 86400000. Default: `60000`. Variable: `FLOTILLA_LIMITS_SAGA_BACKOFF_MAX_MS`. */
 	readonly sagaBackoffMaxMs?: number | undefined;

@@ -109,7 +109,8 @@ export class CrashDetector {
 		const { records } = kernel.faults;
 		if (this.#explained.has(cause as object)) return true;
 		if (!isFlotillaError(cause)) return false;
-		if (hasStatus(cause, unavailable)) return records.length > 0 || isDisturbed();
+		if (hasStatus(cause, unavailable) || cause.code === 'FLOTILLA_EXTERNAL_IN_DOUBT')
+			return records.length > 0 || isDisturbed();
 		// The reader waits for its own update, as it should.
 		if (cause.code === 'FLOTILLA_EVENT_UNREADABLE' && cause.details.isNewer === true) return true;
 		const names = causedBy[cause.code];

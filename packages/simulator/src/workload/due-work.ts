@@ -82,6 +82,7 @@ export function dueJobs(
 	const throttled = throttledCommands(jobs, host);
 	const isExcused = (job: JobSummary): boolean =>
 		untested.has(job.command) ||
+		isInDoubt(job) ||
 		(job.state === 'failed' && hasFailedByFault(job, host)) ||
 		(throttled.has(job.command) && isQueued(job)) ||
 		(job.state !== 'failed' && isAmong(job, calling)) ||
@@ -98,6 +99,11 @@ export function dueJobs(
 			attempts: job.attempts,
 			isRunning: job.startedAtMs !== undefined && isAmong(job, running),
 		}));
+}
+
+/** Whether work has lost the response to a command that it must not send again. It then waits for an operator, as intended. */
+export function isInDoubt({ state, error }: JobSummary | SagaSummary): boolean {
+	return state === 'failed' && /FLOTILLA_EXTERNAL_(?:IN_DOUBT|FAILED)/.test(error);
 }
 
 /** Whether a fault may have ended the last attempt that the policy of a job allows. It then waits for an operator, as intended. */

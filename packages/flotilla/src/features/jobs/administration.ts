@@ -191,6 +191,7 @@ async function retryJobs(
 			idempotency_key = case when state = ${storedRejected} or attempts = 0
 				then ${keyPrefixes.job} || id || ' ' || cast(${now} as text) else idempotency_key end,
 			attempts = case when state = ${storedRejected} or attempts = 0 then 0 else 1 end,
+			operator_retries = operator_retries + case when state = 'parked' then 1 else 0 end,
 			state = 'waiting', due_ms = 0
 		where id in (${list(ids)}) and ${allowsRetry(now)}
 		returning id`);

@@ -1,7 +1,8 @@
 import { issue } from '../../database/issue.ts';
 import { list, type Sql, sql } from '../../database/sql.ts';
-import type { SqlSession } from '../../host/database.ts';
+import type { SqlRow, SqlSession } from '../../host/database.ts';
 import type { Worker } from './claim.ts';
+import { handOver, runColumns } from './handover.ts';
 import { type Awaiting, checkDelayMs, type Decision, type Job } from './job.ts';
 import { type Opening, openingColumns, openingOf } from './job-rows.ts';
 import { admitNext, deleteJobs, firstState } from './key-order.ts';
@@ -84,12 +85,16 @@ async function release(
 		update flotilla_jobs set
 			worker = null, takeovers = takeovers + ${takeovers},
 			started_ms = case when check_ms is not null then started_ms end
-		where ${condition} returning id, is_cancelled, ${openingColumns}`);
+		where ${condition} returning id, is_cancelled, ${runColumns}, ${openingColumns}`);
 	const cancelled = rows.filter((row) => Number(row.is_cancelled) === 1 && row.check_ms === null);
-	const deletions = await Promise.all(
-		cancelled.map(({ id }) => deleteJobs(session, sql`id = ${String(id)}`)),
-	);
-	return [...rows.map(openingOf), ...deletions.flatMap(({ openings }) => openings)];
+	const deletions = await Promise.all(cancelled.map((row) => deleteUnfinished(session, row)));
+	return [...rows.map(openingOf), ...deletions.flat()];
+}
+
+/** Deletes a cancelled job that would run again. */
+async function deleteUnfinished(session: SqlSession, row: SqlRow): Promise<readonly Opening[]> {
+	const inherited = await handOver(session, row);
+	return [...inherited, ...(await deleteJobs(session, sql`id = ${String(row.id)}`)).openings];
 }
 
 async function record(
@@ -133,11 +138,13 @@ async function putBack(
 ): Promise<readonly Opening[]> {
 	const { rows } = await session.query(sql`
 		update flotilla_jobs set ${unclaimed}, ${changes} where ${unchanged}
-		returning state, is_cancelled, ${openingColumns}`);
+		returning id, is_cancelled, ${runColumns}, ${openingColumns}`);
 	const [row] = rows;
 	if (row === undefined) return [];
-	if (Number(row.is_cancelled) === 1)
+	if (Number(row.is_cancelled) === 1) {
+		if (holdsKey) return deleteUnfinished(session, row);
 		return (await deleteJobs(session, sql`id = ${job.id}`)).openings;
+	}
 	const own = row.state === 'waiting' || row.state === 'delayed' ? [openingOf(row)] : [];
 	return holdsKey ? own : [...own, ...(await admitNext(session, job))];
 }

@@ -6,12 +6,13 @@ import { reported } from '../../database/reported.ts';
 import type { Nesting, Rewind } from '../../database/savepoints.ts';
 import { sharedNow } from '../../database/shared-clock.ts';
 import { sql } from '../../database/sql.ts';
-import type { Database, SqlSession } from '../../host/database.ts';
+import type { Database, SqlRow, SqlSession } from '../../host/database.ts';
 import type { Host } from '../../host/host.ts';
 import type { Limits } from '../../limits.ts';
 import type { CancelledJob } from '../../service/job-keys.ts';
 import type { Service } from '../../service/service.ts';
 import type { TransactionPart, TransactionRun } from '../../work/transaction-part.ts';
+import { handOver, owesRun } from './handover.ts';
 import type { Job, NewJob } from './job.ts';
 import { JobBatch, type JobBatchParts } from './job-batch.ts';
 import type { JobCount } from './job-count.ts';
@@ -149,11 +150,20 @@ class JobChanges {
 		const { database, host } = this.#parts;
 		const placed = this.#place(job);
 		this.#openings.push(this.#openingOf(placed));
+		let replaced: SqlRow | undefined;
 		// A concurrent transaction may insert the key after the cancellation.
 		while (!(await insertIfNew(this.#session, placed, sharedNow(database, host.clock)))) {
 			if (job.keepsExisting && (await keepJob(this.#session, jobKey, firstKeyOf(job)))) return;
-			await this.#cancel(jobKey);
+			const { openings, deleted } = await cancelJob(
+				this.#session,
+				jobKey,
+				job.schedule !== undefined,
+			);
+			this.#openings.push(...openings);
+			replaced = deleted;
 		}
+		if (replaced !== undefined && owesRun(replaced, this.#parts.queueClock.nowMs()))
+			this.#openings.push(...(await handOver(this.#session, replaced)));
 	}
 
 	async #withFirstRun(job: NewJob): Promise<NewJob> {

@@ -14,6 +14,7 @@ import { type Awaiting, type Decision, decide, type Job, type Outcome } from './
 import { hasConcurrency } from './lanes.ts';
 import { isScheduled, isSkipped, type Schedule } from './schedule.ts';
 import type { StoredTimings } from './stored-timings.ts';
+import { problemOfZone } from './timing.ts';
 
 export interface JobAttemptParts
 	extends Pick<FeatureParts, 'calls' | 'host' | 'telemetry' | 'limits'> {
@@ -104,6 +105,7 @@ export class JobAttempt {
 			trace,
 			schemaVersion,
 			job: link,
+			operatorRetries: job.operatorRetries,
 			cancellation: this.#cancellation,
 			remote: { peer: sender, depth: 0, priority, isJob: true },
 		};
@@ -134,6 +136,15 @@ export class JobAttempt {
 	#findSchedule(): Schedule | undefined {
 		const { id, service, operation, retry, schedule } = this.job;
 		if (schedule === undefined) return this.#parts.schedules.get(id);
+		const problem = problemOfZone(JSON.parse(schedule));
+		if (problem !== undefined) {
+			this.#parts.telemetry.log('warn', 'a stored schedule has an ambiguous time zone', {
+				service: this.#parts.sender,
+				id,
+				problem,
+				remedy: 'Enqueue it again with its `jobKey`.',
+			});
+		}
 		return { id, service, operation, retry, ...this.#parts.timings.compile(schedule) };
 	}
 

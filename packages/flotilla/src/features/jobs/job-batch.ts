@@ -13,12 +13,11 @@ import type { Limits } from '../../limits.ts';
 import type { CancelledJob } from '../../service/job-keys.ts';
 import type { EnqueueOptions } from '../../service/transaction.ts';
 import { boundMembers } from '../../work/bound-members.ts';
-import { checkSteps } from './cron.ts';
 import { problemOfOptions } from './enqueue-options.ts';
 import type { NewJob } from './job.ts';
 import { laneName } from './lane-overrides.ts';
 import { enqueuedPrefix } from './schedule.ts';
-import type { StoredTimings } from './stored-timings.ts';
+import { checkNewTiming, type StoredTimings } from './stored-timings.ts';
 
 export interface JobBatchParts {
 	/** The name of the enqueuing service. */
@@ -186,7 +185,7 @@ function problemOfSchedule(
 	if (schedule === undefined) return undefined;
 	try {
 		timings.compile(JSON.stringify(schedule));
-		if ('cron' in schedule) checkSteps(schedule.cron);
+		checkNewTiming(schedule);
 		return undefined;
 	} catch (error) {
 		return `its \`schedule\` is invalid: ${(error as Error).message}`;

@@ -1,22 +1,37 @@
 import { sql } from '../../database/sql.ts';
-import type { SqlSession } from '../../host/database.ts';
+import type { SqlRow, SqlSession } from '../../host/database.ts';
 import type { CancelledJob } from '../../service/job-keys.ts';
-import type { Opening } from './job-rows.ts';
+import { runColumns } from './handover.ts';
+import { type Opening, openingColumns } from './job-rows.ts';
 import { storedRejected } from './job-store.ts';
 import { deleteJobs } from './key-order.ts';
 
 // A unique index allows one row for each `job_key`. These functions run in the transactions of users, and lock that row:
 // a claim skips it until they end, and a claim that came first makes them run again, or wait.
 
-/** Cancels the job with a key. One that has started only loses the key, and is deleted when its attempt ends. */
+interface Cancellation {
+	readonly found: CancelledJob;
+	readonly openings: readonly Opening[];
+	/** The row of a job that had not started. */
+	readonly deleted?: SqlRow;
+}
+
+/**
+ * Cancels the job with a key. One that has started only loses the key, and is deleted when its attempt ends.
+ *
+ * @param hasSuccessor Whether a schedule replaces it.
+ */
 export async function cancelJob(
 	session: SqlSession,
 	jobKey: string,
-): Promise<{ readonly found: CancelledJob; readonly openings: readonly Opening[] }> {
+	hasSuccessor = false,
+): Promise<Cancellation> {
 	// A statement that waits for a row sees its new version, so each row is locked before the decision about it.
 	const { rows } = await session.query(sql`
-		update flotilla_jobs set job_key = null, is_cancelled = 1 where job_key = ${jobKey}
-		returning id, started_ms`);
+		update flotilla_jobs set job_key = null, is_cancelled = 1,
+			successor_key = case when schedule is not null then ${hasSuccessor ? jobKey : undefined} end
+		where job_key = ${jobKey}
+		returning id, started_ms, ${runColumns}, ${openingColumns}`);
 	const [row] = rows;
 	if (row === undefined) return { found: 'none', openings: [] };
 	if (row.started_ms !== null) return { found: 'running', openings: [] };
@@ -24,7 +39,7 @@ export async function cancelJob(
 		session,
 		sql`id = ${String(row.id)} and started_ms is null`,
 	);
-	return { found: 'cancelled', openings };
+	return { found: 'cancelled', openings, deleted: row };
 }
 
 /**

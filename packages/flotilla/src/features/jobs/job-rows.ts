@@ -40,7 +40,7 @@ export function openingOf(row: SqlRow): Opening {
 }
 
 export const jobColumns: Sql = sql`entry, id, service, operation, ordering_key, input, context, idempotency_key, priority,
-	due_ms, attempts, schema_version, retry, schedule, place, takeovers, progress, started_ms, check_ms`;
+	due_ms, attempts, schema_version, retry, schedule, place, takeovers, progress, started_ms, check_ms, operator_retries`;
 
 export function toJob(row: SqlRow): Job {
 	return {
@@ -59,6 +59,7 @@ export function toJob(row: SqlRow): Job {
 		place: Number(row.place),
 		attempts: Number(row.attempts),
 		takeovers: Number(row.takeovers),
+		operatorRetries: Number(row.operator_retries),
 		progress: textOf(row.progress),
 		sagaSinceMs: row.check_ms === null ? undefined : Number(row.started_ms),
 	};

@@ -46,6 +46,8 @@ export interface Job
 	readonly attempts: number;
 	/** How often it was taken from an instance that had gone, since its last outcome. */
 	readonly takeovers: number;
+	/** How often an operator has retried it after it had failed; 0 if absent. */
+	readonly operatorRetries?: number | undefined;
 	/** The last progress of its handler, as JSON. */
 	readonly progress?: string | undefined;
 	/** Set while it waits for its saga: the time at which that began. */
@@ -104,7 +106,7 @@ export function decide(
 		maxAttempts: limits.jobAttempts,
 		initialDelayMs: 1_000,
 		maxDelayMs: limits.jobBackoffMaxMs,
-		jitter: 0,
+		jitter: 0.5,
 	});
 	const delayMs = retryDelayMs(policy, { attempts, error: cause }, random);
 	if (delayMs === undefined) return { state: 'failed', delayMs: 0, attempts, error };

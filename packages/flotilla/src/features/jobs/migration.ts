@@ -90,6 +90,15 @@ drop index concurrently if exists flotilla_jobs_by_key;
 `,
 };
 
+/** See `Job.operatorRetries`. `successor_key` is the job key of a schedule that was replaced during a run. */
+const handovers: Migration = {
+	name: 'flotilla-0070-job-handovers',
+	sql: `
+alter table flotilla_jobs add column operator_retries bigint not null default 0;
+alter table flotilla_jobs add column successor_key text;
+`,
+};
+
 export const jobsMigrations: readonly Migration[] = [
 	table,
 	states,
@@ -97,6 +106,7 @@ export const jobsMigrations: readonly Migration[] = [
 	retryPolicies,
 	lanes,
 	laneIndexes,
+	handovers,
 ];
 
 function jobsTable(entry: string): string {

@@ -1,9 +1,8 @@
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { AnyImplementation, Service } from '../../service/service.ts';
 import { problemOfRetryPolicy } from '../../work/retry-policy.ts';
-import { checkSteps } from './cron.ts';
 import { type Schedule, scheduleId } from './schedule.ts';
-import { compileTiming } from './stored-timings.ts';
+import { checkNewTiming, compileTiming } from './stored-timings.ts';
 
 /**
  * The schedules of an implementation.
@@ -26,11 +25,10 @@ export function schedulesOf(
 		const problem = problemOfRetryPolicy(timing.retry);
 		if (problem !== undefined) throw invalid(contract.name, name, problem);
 		try {
-			if ('cron' in timing) checkSteps(timing.cron);
+			const compiled = compileTiming(timing);
+			checkNewTiming(timing);
 			const { service, address: operation } = command;
-			return [
-				{ id: scheduleId(name), service, operation, ...compileTiming(timing), retry: timing.retry },
-			];
+			return [{ id: scheduleId(name), service, operation, ...compiled, retry: timing.retry }];
 		} catch (error) {
 			throw invalid(contract.name, name, (error as Error).message);
 		}

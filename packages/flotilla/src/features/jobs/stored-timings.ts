@@ -1,6 +1,7 @@
 import type { Timing } from '../../service/timing.ts';
+import { checkSteps } from './cron.ts';
 import { jobLimits } from './limits.ts';
-import { type NextTime, timesOf } from './timing.ts';
+import { type NextTime, problemOfZone, timesOf } from './timing.ts';
 
 /** The times of a schedule, and its policy for missed runs. */
 export interface CompiledTiming {
@@ -15,6 +16,17 @@ export function compileTiming(timing: Timing): CompiledTiming {
 		throw new TypeError(`missed is '${missed}', but must be 'skip', 'one' or 'all'`);
 	}
 	return { next: timesOf(timing), missed };
+}
+
+/**
+ * Rejects a new timing that would be misread. A stored one keeps the times that it has had.
+ *
+ * @throws {TypeError}
+ */
+export function checkNewTiming(timing: Timing): void {
+	if ('cron' in timing) checkSteps(timing.cron);
+	const problem = problemOfZone(timing);
+	if (problem !== undefined) throw new TypeError(problem);
 }
 
 /** Compiles the timings of enqueued schedules. That is slow, and many schedules have the same one. */

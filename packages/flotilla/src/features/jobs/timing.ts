@@ -35,6 +35,12 @@ export function timesOf(timing: Timing): NextTime {
 	return (afterMs) => next(afterMs) as number;
 }
 
+/** Says why the zone of a timing is ambiguous: `Intl` reads `BST` as Bangladesh, and `EST` as Panama. */
+export function problemOfZone(timing: Timing): string | undefined {
+	if (!('cron' in timing) || /^(?:UTC|[a-z]+\/.+)$/i.test(timing.timeZone)) return undefined;
+	return `the time zone '${timing.timeZone}' must be 'UTC' or the IANA name of a place, such as 'Europe/London'`;
+}
+
 /** Looks at the calendar alone, which is much cheaper than asking `Intl` for the offset of each day. */
 function hasDay(cron: Cron): boolean {
 	for (let wallMs = 0; wallMs < searchMs; wallMs += 24 * hourMs) {

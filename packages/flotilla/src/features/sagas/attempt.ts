@@ -15,6 +15,7 @@ import { Replay, type ResultReader } from './replay.ts';
 import type { Ending, StepFailure } from './saga.ts';
 import { anyResult, type ResultType, readResult, storedResult } from './step-result.ts';
 import { compensationOf } from './stored-names.ts';
+import type { WatchedPromise } from './watched-promise.ts';
 
 export interface AttemptParts extends OpenWaitsParts, JournalWriterParts, CompensationsParts {
 	/** Whether the saga is compensated: then no new step begins. */
@@ -80,13 +81,17 @@ export class Attempt {
 	#inFlight = 0;
 	#isEvaluationDue = false;
 	#replayTimer: Timer | undefined;
+	#onCaughtUp: (() => void) | undefined;
 
 	constructor(parts: AttemptParts) {
 		this.#parts = parts;
 		this.#journal = parts.journal;
 		this.#replay = new Replay(parts.journal);
 		this.#writer = new JournalWriter(parts);
-		this.#waits = new OpenWaits(parts, () => this.#evaluateSoon());
+		this.#waits = new OpenWaits(parts, {
+			onDue: () => this.#evaluateSoon(),
+			caughtUp: () => this.#caughtUp(),
+		});
 		this.#compensations = new Compensations(parts, this.#writer);
 		const isFresh = parts.journal.size === 0 && !parts.isCompensating && !parts.isDryRun;
 		this.#held = isFresh ? undefined : [];
@@ -170,7 +175,19 @@ export class Attempt {
 	): Promise<unknown> {
 		const step = this.#replay.stepOf(name);
 		const perform = async (): Promise<void> => this.#waits.add(step, wait);
-		return this.#ask({ step, perform }, (entry) => (entry.value === '' ? undefined : read(entry)));
+		const { order } = this.#waits;
+		const outcome = this.#ask({ step, perform }, (entry) => {
+			order.end(step);
+			return entry.value === '' ? undefined : read(entry);
+		});
+		const { signals } = wait;
+		if (signals.length > 0) order.begin(step, { signals, outcome, turn: this.#replay.turn });
+		return outcome;
+	}
+
+	/** See `Replay.watched`. */
+	watched(result: Promise<unknown>): Promise<unknown> {
+		return this.#replay.watched(result);
 	}
 
 	/** Implements `s.patched`. */
@@ -208,7 +225,7 @@ export class Attempt {
 	}
 
 	/** Resolves a step from the journal, or by its task. */
-	#ask(task: Task, read: ResultReader): Promise<unknown> {
+	#ask(task: Task, read: ResultReader): WatchedPromise<unknown> {
 		const outcome = this.#replay.ask(task.step, read);
 		const entry = this.#journal.find(task.step);
 		const isOpen = entry === undefined || entry.state === 'begun' || entry.state === 'waits';
@@ -266,6 +283,16 @@ export class Attempt {
 		this.#replay.offer(this.#journal.note(outcome));
 	}
 
+	#caughtUp(): Promise<void> {
+		const { promise, resolve } = Promise.withResolvers<void>();
+		this.#onCaughtUp = () => {
+			this.#onCaughtUp = undefined;
+			resolve();
+		};
+		this.#evaluateSoon();
+		return promise;
+	}
+
 	/** Schedules `#evaluate` for the next turn, when the saga's code has run as far as it can. */
 	#evaluateSoon(): void {
 		if (this.#isEvaluationDue || this.#isOver) return;
@@ -282,6 +309,7 @@ export class Attempt {
 		// Deliver one outcome in each turn, so that the saga's code reacts to it before it gets the next one.
 		if (this.#deliverNext()) this.#evaluateSoon();
 		else if (this.#held !== undefined) this.#endReplay(this.#held);
+		else if (this.#onCaughtUp !== undefined) this.#onCaughtUp();
 		else if (this.#ending === undefined && this.#waits.needsPoll) {
 			const perform = () => this.#waits.poll((outcome) => this.#replay.offer(outcome));
 			void this.#perform({ step: '', perform });

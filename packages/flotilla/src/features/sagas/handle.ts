@@ -10,6 +10,7 @@ import { boundMembers } from '../../work/bound-members.ts';
 import { jobLimits } from '../jobs/limits.ts';
 import type { Attempt } from './attempt.ts';
 import { runChild } from './child-saga.ts';
+import { CodeDigests } from './code-digests.ts';
 import type { Journal } from './journal.ts';
 import { checkName, storedInput } from './saga-input.ts';
 import type { BegunSaga } from './saga-store.ts';
@@ -33,10 +34,16 @@ export type Attempts = WeakMap<CallContext, SagaAttempt>;
 export interface HandleParts extends StepOptionsParts {
 	/** The commands of the service, by name. */
 	readonly commands: Readonly<Record<string, Operation>>;
+	readonly digests: CodeDigests;
 }
 
 export function handlePartsOf({ contract, needs }: Service, limits: Limits): HandleParts {
-	return { commands: commandsByName(contract), commandsByNeed: commandsByNeed(needs), limits };
+	return {
+		commands: commandsByName(contract),
+		commandsByNeed: commandsByNeed(needs),
+		limits,
+		digests: new CodeDigests(),
+	};
 }
 
 /** Runs the code that a handler has passed to `saga`. */
@@ -48,11 +55,15 @@ export function orchestrate(
 ): unknown {
 	call.command?.on('orchestrate');
 	current.attempt.enter();
-	return work(handleOf(current, call, parts));
+	return work(handleOf(current, { call, code: work }, parts));
 }
 
 /** The handle `s` of the code of a saga. */
-function handleOf(current: SagaAttempt, call: CallContext, parts: HandleParts): object {
+function handleOf(
+	current: SagaAttempt,
+	{ call, code }: { readonly call: CallContext; readonly code: (s: unknown) => unknown },
+	parts: HandleParts,
+): object {
 	const { attempt, saga, journal } = current;
 	const check = (name: unknown, subject: string): void => {
 		checkName(name, subject);
@@ -67,11 +78,21 @@ function handleOf(current: SagaAttempt, call: CallContext, parts: HandleParts): 
 	return {
 		step: (name: string, run: (step: SagaStep) => unknown, options: GivenOptions = {}) => {
 			check(name, 'A step did not run');
-			return attempt.step(name, run, planOf('step', name, options, parts));
+			const codeDigest = (): number => parts.digests.of(code, run);
+			return attempt.step(
+				name,
+				run,
+				planOf({ kind: 'step', step: name, codeDigest }, options, parts),
+			);
 		},
 		tx: (name: string, work: (t: unknown) => unknown, options: GivenOptions = {}) => {
 			check(name, 'A step did not run');
-			return attempt.transaction(name, work, planOf('tx', name, options, parts));
+			const codeDigest = (): number => parts.digests.of(code, work);
+			return attempt.transaction(
+				name,
+				work,
+				planOf({ kind: 'tx', step: name, codeDigest }, options, parts),
+			);
 		},
 		sleep: (name: string, ms: number) => {
 			check(name, '`s.sleep(name, ms)` did not begin');
@@ -99,10 +120,8 @@ function handleOf(current: SagaAttempt, call: CallContext, parts: HandleParts): 
 			parts.commands,
 			(command) => (name: string, input: unknown, options?: object) => {
 				check(name, `The child saga ${command.address} did not start`);
-				const result = runChild(attempt, saga, { command, name, input, options }, parts.limits);
-				// A saga may leave a child without awaiting it.
-				result.catch(() => {});
-				return result;
+				const child = { command, name, input, options };
+				return attempt.watched(runChild(attempt, saga, child, parts.limits));
 			},
 		),
 		continueAsNew: (input: unknown) => {

@@ -26,6 +26,7 @@ export function retrySagas(
 	ids: readonly string[],
 ): Promise<readonly string[]> {
 	const columns = sql`wake_at_ms = 0, attempts = 1, bugs = 0,
+		operator_retries = operator_retries + case when state = 'blocked' then 1 else 0 end,
 		state = case when outcome = '' then 'running' else 'undoing' end`;
 	return update(session, ids, { columns, condition: allows.retry });
 }

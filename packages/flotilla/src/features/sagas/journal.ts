@@ -18,6 +18,8 @@ export interface Entry {
 	readonly value: string;
 	/** The schema version of a result; 1 by default. */
 	readonly schemaVersion?: number | undefined;
+	/** For a result that no schema has checked: a digest of the code that has stored it. See `ResultType.codeDigest`. */
+	readonly codeDigest?: number | undefined;
 	/** Whether the step says how it is compensated. */
 	readonly isCompensable: boolean;
 	/** Its compensation, if that needs none of the saga's code. */
@@ -100,8 +102,8 @@ export class Journal {
 	/** Equal for journals that have the same steps, apart from the numbers in their names. Code takes the same path through them. */
 	get shape(): number {
 		const steps = this.entries.map(
-			({ step, state, schemaVersion = 1 }) =>
-				`${step.replaceAll(/\d+/g, '')} ${state} ${schemaVersion}`,
+			({ step, state, schemaVersion = 1, codeDigest = '' }) =>
+				`${step.replaceAll(/\d+/g, '')} ${state} ${schemaVersion}${codeDigest}`,
 		);
 		return fnv1a([...new Set(steps)].join());
 	}

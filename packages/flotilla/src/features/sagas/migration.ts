@@ -85,4 +85,19 @@ create table flotilla_saga_versions (version text primary key, at_ms bigint not 
 `,
 };
 
-export const sagasMigrations: readonly Migration[] = [table, signals, schemaVersions, runs];
+/** See `BegunSaga.operatorRetries` and `Entry.codeDigest`. */
+const provenance: Migration = {
+	name: 'flotilla-0071-saga-provenance',
+	sql: `
+alter table flotilla_sagas add column operator_retries bigint not null default 0;
+alter table flotilla_saga_steps add column code_digest bigint;
+`,
+};
+
+export const sagasMigrations: readonly Migration[] = [
+	table,
+	signals,
+	schemaVersions,
+	runs,
+	provenance,
+];

@@ -1,6 +1,7 @@
 import { databaseLimits } from '../../database/limits.ts';
 import type { Clock, Timer } from '../../host/clock.ts';
 import type { Entry, Journal } from './journal.ts';
+import { SignalOrder } from './signal-order.ts';
 import { firstEnd, type Signal, type Suspension, type WaitInputs } from './waits.ts';
 
 /** A sleep, or a wait for a signal. */
@@ -23,31 +24,43 @@ export interface OpenWaitsParts {
 	readonly dropped: (signal: Signal, problem: string) => void;
 }
 
+/** The attempt that has the waits. */
+export interface Waiter {
+	/** Called when it is time for another poll. */
+	readonly onDue: () => void;
+	/** Resolves when the code has reacted to every outcome so far. */
+	readonly caughtUp: () => Promise<void>;
+}
+
 /** The waits of one attempt that have not ended. */
 export class OpenWaits {
+	readonly order: SignalOrder = new SignalOrder();
 	readonly #parts: OpenWaitsParts;
-	readonly #onDue: () => void;
+	readonly #waiter: Waiter;
 	readonly #waits = new Map<string, Wait>();
 	/** The signals that were read and not taken, in order. */
 	readonly #signals = new Set<Signal>();
 	#lastSignal = 0;
 	#suspension: Suspension | undefined;
+	/** The waits that the last poll has left out. */
+	#losers: ReadonlySet<string> = new Set();
 	#isPolling = false;
 	#timer: Timer | undefined;
 
-	/** @param onDue Called when it is time for another poll. */
-	constructor(parts: OpenWaitsParts, onDue: () => void) {
+	constructor(parts: OpenWaitsParts, waiter: Waiter) {
 		this.#parts = parts;
-		this.#onDue = onDue;
+		this.#waiter = waiter;
 	}
 
 	/** How long the saga may sleep; `undefined` unless the last poll has found no wait that is over. */
 	get suspension(): Suspension | undefined {
-		return this.#suspension;
+		if (this.#losers.size === 0) return this.#suspension;
+		const remaining = this.order.losers.filter((step) => this.#losers.has(step));
+		return remaining.length === this.#losers.size ? this.#suspension : undefined;
 	}
 
 	get needsPoll(): boolean {
-		return this.#waits.size > 0 && this.#suspension === undefined && !this.#isPolling;
+		return this.#waits.size > 0 && this.suspension === undefined && !this.#isPolling;
 	}
 
 	add(step: string, wait: Wait): void {
@@ -62,17 +75,24 @@ export class OpenWaits {
 	/** Reads the time and the signals, and ends the wait that was over first. */
 	async poll(ended: (outcome: Entry) => void): Promise<void> {
 		this.#isPolling = true;
+		this.#suspension = undefined;
 		try {
 			const waits = this.#waits.size;
 			const { nowMs, signals, signalled } = await this.#parts.readWaitInputs(this.#lastSignal);
 			for (const signal of signals) this.#signals.add(signal);
 			this.#lastSignal = signals.at(-1)?.number ?? this.#lastSignal;
+			// A step that has ended during the read may have won a race against a wait.
+			if (this.#signals.size > 0) await this.#waiter.caughtUp();
 			// A wait that was added during the read must not start at this older time. The next poll starts it.
 			if (this.#waits.size > waits) return;
+			this.#losers = new Set(this.order.losers);
 			const open = [...this.#waits].map(([step, { signals, forMs }]) => {
-				return { step, signals, untilMs: this.#untilMs(step, nowMs + forMs) };
+				const untilMs = this.#untilMs(step, nowMs + forMs);
+				return this.#losers.has(step)
+					? { step, signals: [], untilMs: Infinity }
+					: { step, signals, untilMs };
 			});
-			const first = firstEnd(open, [...this.#signals]);
+			const first = firstEnd(this.order.sorted(open), [...this.#signals]);
 			if (first === undefined) return;
 			const { wait, atMs, signal } = first;
 			if (signal !== undefined) await this.#take(wait.step, signal, ended);
@@ -115,7 +135,7 @@ export class OpenWaits {
 		this.#timer?.cancel();
 		this.#timer = this.#parts.clock.setTimer(Math.min(forMs, databaseLimits.pollIntervalMs), () => {
 			this.#suspension = undefined;
-			this.#onDue();
+			this.#waiter.onDue();
 		});
 	}
 }

@@ -2,6 +2,7 @@ import { storableText } from '../../errors/error-text.ts';
 import type { Incompatibility } from './incompatibility.ts';
 import { type Entry, hasOutcome, type Journal } from './journal.ts';
 import { readValue } from './stored-value.ts';
+import { type Races, WatchedPromise } from './watched-promise.ts';
 
 /** Turns the stored result of a step into what the code gets. Throws if this version cannot read it. */
 export type ResultReader = (entry: Entry) => unknown;
@@ -11,8 +12,15 @@ const patchPrefix = 'flotilla:patch ';
 /** The value of a marker that code need not ask for. */
 const deprecated = '"deprecated"';
 
+/** The run of the code from its beginning, or from one outcome, until it awaits the next. */
+export interface Turn {
+	/** The turn that has asked for the outcome. */
+	readonly cause?: Turn;
+}
+
 interface Question extends PromiseWithResolvers<unknown> {
 	readonly read: ResultReader;
+	readonly turn: Turn;
 }
 
 /**
@@ -30,6 +38,8 @@ export class Replay {
 	/** The outcomes that it has asked for, and has yet to get. */
 	readonly #ready = new Map<string, Entry>();
 	readonly #names = new Map<string, number>();
+	readonly #races: Races = new WeakMap();
+	#turn: Turn = {};
 
 	constructor(journal: Journal) {
 		this.#journal = journal;
@@ -47,6 +57,17 @@ export class Replay {
 	/** Whether it has also asked for their patches. Code without one would take another path. */
 	get isComplete(): boolean {
 		return this.hasCaughtUp && this.#unknownPatches.size === 0;
+	}
+
+	get turn(): Turn {
+		return this.#turn;
+	}
+
+	/** Lets the result of several steps take part in races, as that of one step does. */
+	watched(result: Promise<unknown>): Promise<unknown> {
+		const { promise, resolve, reject } = WatchedPromise.pending(this.#races);
+		result.then(resolve, reject);
+		return promise;
 	}
 
 	hasReached(step: string): boolean {
@@ -67,10 +88,8 @@ export class Replay {
 	}
 
 	/** Resolves with the outcome of a step when its turn comes. It stays pending if this attempt will not know it. */
-	ask(step: string, read: ResultReader): Promise<unknown> {
-		const question = { ...Promise.withResolvers<unknown>(), read };
-		// A saga may leave a step without awaiting it.
-		question.promise.catch(() => {});
+	ask(step: string, read: ResultReader): WatchedPromise<unknown> {
+		const question = { ...WatchedPromise.pending(this.#races), read, turn: this.#turn };
 		this.#questions.set(step, question);
 		this.#unreached.delete(step);
 		const entry = this.#journal.find(step);
@@ -91,7 +110,8 @@ export class Replay {
 			if (!(next && next.number < entry.number)) next = entry;
 		}
 		if (next === undefined) return false;
-		const { resolve, reject, read } = this.#questions.get(next.step) as Question;
+		const { resolve, reject, read, turn } = this.#questions.get(next.step) as Question;
+		this.#turn = { cause: turn };
 		this.#questions.delete(next.step);
 		this.#ready.delete(next.step);
 		if (next.state === 'rejected') reject(readValue(next.value));

@@ -215,6 +215,7 @@ export class SagaCalls {
 			branch: undefined,
 			principal,
 			priority: 'normal',
+			operatorRetries: this.#saga.operatorRetries,
 			depth,
 			input,
 			idempotencyKey,

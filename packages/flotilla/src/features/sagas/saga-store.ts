@@ -28,6 +28,8 @@ export interface BegunSaga extends NextInput {
 	readonly run: number;
 	/** The digest of the input of its call, if `input` is another one. */
 	readonly inputDigest?: string | undefined;
+	/** How often an operator has retried it after it had failed; 0 if absent. */
+	readonly operatorRetries?: number | undefined;
 	/** The saga that has started it as a child. */
 	readonly parent?: Pick<BegunSaga, 'id' | 'run'> | undefined;
 }
@@ -144,19 +146,20 @@ function entryUpsert(saga: string, entries: readonly Entry[], now: Sql): Sql {
 	const rows = entries.map((entry) => rowOf(saga, entry));
 	const values = rows.map(
 		(row) => sql`(${saga}, ${row.step}, ${row.state}, ${row.result}, ${row.is_undoable},
-			${row.number}, ${row.schema_version}, ${row.compensation}, ${now})`,
+			${row.number}, ${row.schema_version}, ${row.compensation}, ${row.code_digest}, ${now})`,
 	);
 	const statement = sql`${intoJournal} values ${values.reduce((left, row) => sql`${left}, ${row}`)} ${replacingEntry}`;
 	return batched(statement, { kind: journalEntries, rows });
 }
 
 const intoJournal = sql`
-	insert into flotilla_saga_steps (saga, step, state, value, is_undoable, number, schema_version, compensation, at_ms)`;
+	insert into flotilla_saga_steps (saga, step, state, value, is_undoable, number, schema_version, compensation,
+		code_digest, at_ms)`;
 
 const replacingEntry = sql`
 	on conflict (saga, step) do update set state = excluded.state, value = excluded.value,
 		is_undoable = excluded.is_undoable, number = excluded.number, schema_version = excluded.schema_version,
-		compensation = excluded.compensation, at_ms = excluded.at_ms`;
+		compensation = excluded.compensation, code_digest = excluded.code_digest, at_ms = excluded.at_ms`;
 
 interface EntryRow {
 	readonly saga: string;
@@ -167,6 +170,7 @@ interface EntryRow {
 	readonly number: number;
 	readonly schema_version: number;
 	readonly compensation: string | undefined;
+	readonly code_digest: number | undefined;
 }
 
 function rowOf(saga: string, entry: Entry): EntryRow {
@@ -179,6 +183,7 @@ function rowOf(saga: string, entry: Entry): EntryRow {
 		number: entry.number,
 		schema_version: entry.schemaVersion ?? 1,
 		compensation: entry.compensation && JSON.stringify(entry.compensation),
+		code_digest: entry.codeDigest,
 	};
 }
 
@@ -191,6 +196,7 @@ const entryRows = rowSource<EntryRow>({
 	number: 'bigint',
 	schema_version: 'bigint',
 	compensation: 'text',
+	code_digest: 'bigint',
 });
 
 const journalEntries: BatchKind<EntryRow> = {
@@ -198,7 +204,8 @@ const journalEntries: BatchKind<EntryRow> = {
 	// Without `where`, SQLite would take `on` for a join condition.
 	write: (rows, dialect) => sql`
 		${intoJournal}
-		select saga, step, state, result, is_undoable, number, schema_version, compensation, ${serverNow(dialect)}
+		select saga, step, state, result, is_undoable, number, schema_version, compensation, code_digest,
+			${serverNow(dialect)}
 		from ${entryRows(rows, dialect)} where true ${replacingEntry}`,
 };
 
@@ -226,6 +233,7 @@ export function toSaga(row: SqlRow, isOrphan = false): OwnedSaga {
 		depth: Number(row.depth),
 		idempotencyKey: String(row.idempotency_key),
 		run: Number(row.run),
+		operatorRetries: Number(row.operator_retries ?? 0),
 		inputDigest: row.input_digest === null ? undefined : String(row.input_digest),
 		parent:
 			row.parent === null ? undefined : { id: String(row.parent), run: Number(row.parent_run) },
@@ -246,6 +254,7 @@ export function toEntry(row: SqlRow): Entry {
 		schemaVersion: Number(row.schema_version),
 		isCompensable: Number(row.is_undoable) === 1,
 		compensation: row.compensation === null ? undefined : JSON.parse(String(row.compensation)),
+		codeDigest: row.code_digest == null ? undefined : Number(row.code_digest),
 		number: Number(row.number),
 	};
 }

@@ -7,7 +7,7 @@ import { type Entry, Journal } from './journal.ts';
 import { type Decision, decide as decideWith, type Ending, type Progress } from './saga.ts';
 
 const decide = (progress: Progress, journal: Journal, ending: Ending): Decision =>
-	decideWith(progress, journal, ending, { limits: defaultLimits, random: Math.random });
+	decideWith(progress, journal, ending, { limits: defaultLimits, random: () => 0.5 });
 
 const fresh: Progress = {
 	operation: 'trips@1/book',
@@ -95,7 +95,7 @@ test('changes that one transaction cannot hold are written oldest first, each si
 	assert.deepEqual(journal.unwritten.taken, [4]);
 });
 
-test('a compensation that fails for about an hour fails the saga', () => {
+test('a compensation that fails for about 45 minutes fails the saga', () => {
 	const compensating = { ...fresh, rejection: { reason: 'an operator has decided so' } };
 	let delaysMs = 0;
 	let now: Progress = compensating;
@@ -105,7 +105,7 @@ test('a compensation that fails for about an hour fails the saga', () => {
 		delaysMs += decision.delayMs;
 		now = { ...compensating, attempts: decision.attempts, counted: decision.counted };
 	}
-	assert.ok(delaysMs > 3_500_000 && delaysMs < 4_000_000, `${delaysMs}`);
+	assert.ok(delaysMs > 2_600_000 && delaysMs < 2_900_000, `${delaysMs}`);
 });
 
 test('progress makes former failures count no more', () => {

@@ -151,7 +151,7 @@ function afterFailure(
 		maxAttempts: isCompensating ? limits.sagaCompensationAttempts : limits.sagaStepAttempts,
 		initialDelayMs: 1_000,
 		maxDelayMs: limits.sagaBackoffMaxMs,
-		jitter: 0,
+		jitter: 0.5,
 	});
 	// An outage does not fail a step, not even one whose earlier failures have reached a lower limit.
 	const failures = { attempts, counted: isFree ? 0 : counted, error };

@@ -37,15 +37,20 @@ const names: Readonly<Record<'tx' | 'step', readonly string[]>> = {
 	step: [...ofTransactions, 'timeoutMs'],
 };
 
+interface GivenStep {
+	readonly kind: keyof typeof names;
+	readonly step: string;
+	readonly codeDigest: () => number;
+}
+
 /** @throws {TypeError} An option is invalid. A misspelled `compensate` would leave the step in effect. */
 export function planOf(
-	kind: keyof typeof names,
-	step: string,
+	{ kind, step, codeDigest }: GivenStep,
 	options: GivenOptions,
 	parts: StepOptionsParts,
 ): StepPlan {
 	const { output: schema, compensate, compensateWith, retry, timeoutMs } = options;
-	const type = { schema, upcasters: upcastersOf(options) };
+	const type = { schema, upcasters: upcastersOf(options), codeDigest };
 	const problem = problemOf(options, names[kind]) ?? problemOfUpcasters(type);
 	if (problem !== undefined) throw new TypeError(`The step '${step}' did not run: ${problem}.`);
 	const compensationFor =

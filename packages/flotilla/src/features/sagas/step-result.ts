@@ -9,6 +9,11 @@ import { readValue, storedValue } from './stored-value.ts';
 export interface ResultType extends Upcastable {
 	/** `undefined` accepts any JSON. */
 	readonly schema: Schema | undefined;
+	/**
+	 * Identifies the code of the step and of its saga. Without a schema, a result goes only to the code that has stored it,
+	 * because nothing shows that other code expects the same shape.
+	 */
+	readonly codeDigest?: (() => number) | undefined;
 }
 
 export const anyResult: ResultType = { schema: undefined, upcasters: [] };
@@ -23,7 +28,7 @@ export function storedResult(
 	result: unknown,
 	type: ResultType,
 	limits: Limits,
-): Pick<Entry, 'value' | 'schemaVersion'> {
+): Pick<Entry, 'value' | 'schemaVersion' | 'codeDigest'> {
 	let value: string;
 	try {
 		value = storedValue(result, limits);
@@ -32,8 +37,10 @@ export function storedResult(
 		throw new TypeError(message, { cause: error });
 	}
 	const checked = type.schema && validated(type.schema, readValue(value));
-	if (checked === undefined || 'value' in checked)
-		return { value, schemaVersion: schemaVersionOf(type) };
+	const schemaVersion = schemaVersionOf(type);
+	if (checked === undefined)
+		return { value, schemaVersion, codeDigest: value === '' ? undefined : type.codeDigest?.() };
+	if ('value' in checked) return { value, schemaVersion };
 	throw new TypeError(
 		`The step '${step}' of a saga returned something that does not match its \`output\`: ${checked.problem}.`,
 	);
@@ -45,7 +52,12 @@ export function storedResult(
  * @throws {FlotillaError} `FLOTILLA_SAGA_INCOMPATIBLE`
  */
 export function readResult(
-	{ step, value, schemaVersion = 1 }: Pick<Entry, 'step' | 'value' | 'schemaVersion'>,
+	{
+		step,
+		value,
+		schemaVersion = 1,
+		codeDigest,
+	}: Pick<Entry, 'step' | 'value' | 'schemaVersion' | 'codeDigest'>,
 	type: ResultType,
 ): unknown {
 	const subject = `the stored result of its step '${step}'`;
@@ -53,6 +65,11 @@ export function readResult(
 	if ('problem' in current) {
 		const isNewer = current.cause === 'newer';
 		throw incompatible({ problem: `${subject} ${current.problem}`, step, isNewer });
+	}
+	const isUnchecked = type.schema === undefined && schemaVersion === schemaVersionOf(type);
+	if (isUnchecked && codeDigest !== undefined && codeDigest !== type.codeDigest?.()) {
+		const problem = `its code has changed, and ${subject} may have another shape: give that step an \`output\``;
+		throw incompatible({ problem, step });
 	}
 	const checked = type.schema === undefined ? current : validated(type.schema, current.value);
 	if ('value' in checked) return checked.value;

@@ -39,7 +39,7 @@ export interface WaitEnd<W> {
 
 /**
  * Finds the wait that ends first. So the order of the ends does not depend on when somebody looks. Each signal ends
- * one wait for its name, the oldest.
+ * one wait for its name, the first in the list.
  */
 export function firstEnd<W extends OpenWait>(
 	waits: readonly W[],

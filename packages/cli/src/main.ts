@@ -7,6 +7,7 @@ import {
 	addUp,
 	createCli,
 	runCommand,
+	withEnvFiles,
 } from '@flotilla/server/cli';
 import type { Command } from 'commander';
 import { addBuild } from './build/command.ts';
@@ -84,7 +85,7 @@ export function commands(appArguments: readonly string[] = []): Command {
 	cli.commandsGroup('Observe:');
 	addConsoleCommands(cli);
 	addCollect(cli);
-	return cli;
+	return withEnvFiles(cli);
 }
 
 async function explainHistoryError(error: unknown): Promise<string | undefined> {

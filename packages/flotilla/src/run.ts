@@ -20,7 +20,7 @@ export {
 	openAppDatabases,
 } from './run/migrate-app.ts';
 export type { MigrationPlace, PlannedDatabase } from './run/migration-order.ts';
-export { checkData, checkOptions, run } from './run/run.ts';
+export { checkData, checkOptions, checkServices, run } from './run/run.ts';
 export type { RunOptions } from './run/run-options.ts';
 export { type SagaChecker, sagaChecker } from './run/saga-checker.ts';
 export type { StoredData } from './run/stored-data.ts';

@@ -3,7 +3,7 @@
 
 export { addressLines, type GatewayAddresses, gatewayAddresses } from './commands/addresses.ts';
 export { addBackupCommands } from './commands/backup.ts';
-export { createCli, runCommand } from './commands/cli.ts';
+export { createCli, runCommand, withEnvFiles } from './commands/cli.ts';
 export { main } from './commands/main.ts';
 export { addMesh } from './commands/mesh.ts';
 export { addMigrate } from './commands/migrate.ts';
@@ -12,6 +12,7 @@ export { addOperatorCommands } from './commands/operator-commands.ts';
 export { addRun } from './commands/run.ts';
 export { addUp } from './commands/up.ts';
 export { addressOf } from './config/address.ts';
+export { listOfVariables, loadEnvFiles } from './config/env-file.ts';
 export { fileVersion } from './config/file-version.ts';
 export { addFlags, configNamed, type Flags, flagsOf, partFlags } from './config/flags.ts';
 export { followSecret } from './config/follow-secret.ts';

@@ -3,6 +3,7 @@
 export { stopTimeoutOf } from './config/limits.ts';
 export { loadPolicy } from './mesh/load-policy.ts';
 export { contractsIn, hasBrand } from './project/app-module.ts';
+export { checkStart, excuse, observeInputs } from './project/check-start.ts';
 export { warnOfConnectionTotal } from './project/connection-total.ts';
 export { type FoundContracts, findContracts } from './project/find-contracts.ts';
 export { importModule } from './project/import-module.ts';

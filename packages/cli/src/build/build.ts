@@ -4,6 +4,7 @@ import { bundle } from './bundle.ts';
 import { copiedFiles } from './copied-files.ts';
 import { inputsOf } from './inputs.ts';
 import { LAUNCHER } from './layout.ts';
+import { requireStartable } from './require-startable.ts';
 import { requireReplaceable, writeBuild } from './write-build.ts';
 
 export interface BuildOptions {
@@ -24,6 +25,7 @@ export async function build(path: string | undefined, options: BuildOptions): Pr
 	const directory = resolve(options.out ?? join(root, '.build'));
 	requireReplaceable(directory);
 	const bundled = await bundle(root, entries);
+	await requireStartable(path, { config: options.config });
 	const needed = bundled.needs.flatMap((need) => (need.kind === 'file' ? resolve(need.path) : []));
 	const copied = copiedFiles([root, ...entries, ...pages, ...needed], bundled.packages.directories);
 	writeBuild(directory, { ...inputs, bundled, copied });

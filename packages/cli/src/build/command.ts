@@ -25,4 +25,4 @@ Examples:
   flotilla build --config src/production.config.ts --out /tmp/shop
 
 In the directory of the build, run: node node_modules/flotilla/bin/flotilla.js run
-Exit codes: 0 built, 2 the app cannot be bundled`;
+Exit codes: 0 built, 2 the app cannot be bundled, or would not start`;

@@ -27,8 +27,13 @@ export function typescriptPlugin(): Plugin {
 			const aliased = importer && findFile(aliasesOf(specifier, pathToFileURL(importer).href));
 			const path = specifier.startsWith('file:') ? fileURLToPath(specifier) : specifier;
 			const named = await this.resolve(aliased ?? path, importer, { kind });
-			// The entries are the files that a start or a worker asks for.
-			const id = named && importer && !named.external ? sourceOf(named.id, importer) : named?.id;
+			const id = named && !named.external ? sourceOf(named.id, importer) : named?.id;
+			// A start or a worker asks for an entry by its name.
+			if (importer === undefined && id !== named?.id) {
+				throw withoutStack(
+					`${path} may be an old copy of ${id}. Name that file, or delete one of them.`,
+				);
+			}
 			const found = id && id !== named?.id ? await this.resolve(id, importer, { kind }) : named;
 			if (found === null || !isOfUser(found.id) || !/\.m?ts$/.test(found.id)) return found;
 			const module = modules.get(found.id) ?? compiled(found.id);
@@ -53,7 +58,11 @@ function compiled(file: string): ReturnType<typeof compile> {
 		const url = pathToFileURL(file).href;
 		return compile(url, decodeSource(readFileSync(file), url));
 	} catch (cause) {
-		// The bundler would print the stack.
-		throw Object.assign(new Error(explainLoadFailure(cause)), { stack: '' });
+		throw withoutStack(explainLoadFailure(cause));
 	}
+}
+
+/** The bundler would print the stack. */
+function withoutStack(message: string): Error {
+	return Object.assign(new Error(message), { stack: '' });
 }

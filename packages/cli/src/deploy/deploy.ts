@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { checkedServices, type MeshPolicy } from '@flotilla/mesh';
+import type { MeshPolicy } from '@flotilla/mesh';
 import {
 	appSourceOf,
 	configNamed,
@@ -12,9 +12,10 @@ import {
 	warn,
 } from '@flotilla/server/cli';
 import {
-	contractsIn,
+	checkStart,
 	loadPolicy,
 	type OpenProject,
+	observeInputs,
 	openProject,
 	type Storage,
 	warnOfConnectionTotal,
@@ -62,6 +63,7 @@ export async function deploy(
 	if (options.consoleTls !== undefined && target !== 'kubernetes') {
 		throw new UsageError('--console-tls applies only to kubernetes, so nothing was written.');
 	}
+	using inputs = await observeInputs();
 	const opened = await openProject(path, { config, trustedProxies: options.trustedProxies });
 	const release = releaseOf(opened, {
 		image,
@@ -74,6 +76,7 @@ export async function deploy(
 		);
 	}
 	checkMesh(target, opened);
+	await checkStart(opened, inputs);
 	const makers = {
 		kubernetes: async (one: Release) => {
 			const mesh = one.mesh ?? (await meshOf(opened));
@@ -105,7 +108,7 @@ export async function deploy(
 }
 
 /** Under systemd, `run` or `up` joins or runs the mesh of the configuration file. Pods join the one of their manifests. */
-function checkMesh(target: Target, { app, settings }: OpenProject): void {
+function checkMesh(target: Target, { settings }: OpenProject): void {
 	const { url, policy } = settings.mesh ?? {};
 	if (url !== undefined && (target !== 'systemd' || process.env.FLOTILLA_MESH)) {
 		throw new UsageError(
@@ -118,7 +121,6 @@ function checkMesh(target: Target, { app, settings }: OpenProject): void {
 			"Compose gives a container no identity with which it could join a mesh, so nothing was written. Deploy to kubernetes or systemd, or remove mesh.policy to use the fleet's token.",
 		);
 	}
-	checkedServices(policy, contractsIn(app));
 }
 
 function requireTrustedProxies({ trustedProxies }: Release): void {

@@ -1,5 +1,10 @@
-import { addFlags, flagsOf, partFlags } from '@flotilla/server/cli';
+import { addFlags, collected, flagsOf, partFlags } from '@flotilla/server/cli';
 import type { Command } from 'commander';
+
+interface DevOptions {
+	readonly json?: boolean;
+	readonly envFile?: readonly string[];
+}
 
 /** `flotilla dev`: runs an app and restarts it after each change. */
 export function addDev(cli: Command, appArguments: readonly string[]): void {
@@ -10,11 +15,17 @@ export function addDev(cli: Command, appArguments: readonly string[]): void {
 			.argument('[APP]', 'a module, or a directory with flotilla.config.ts, app.ts or src/app.ts'),
 		(name) => !partFlags.includes(name),
 	)
+		.option('--env-file <FILE>', 'read and watch this file instead of .env; repeatable', collected)
 		.option('--json', 'print the addresses at each start, and the logs, as JSON')
 		.addHelpText('after', EXAMPLES)
-		.action(async (path: string | undefined, options: { readonly json?: boolean }) => {
+		.action(async (path: string | undefined, options: DevOptions) => {
 			const { develop } = await import('./develop.ts');
-			const request = { path, flags: flagsOf(options), arguments: appArguments };
+			const request = {
+				path,
+				flags: flagsOf(options),
+				arguments: appArguments,
+				envFiles: options.envFile,
+			};
 			process.exitCode = await develop(request, options.json ?? false);
 		});
 }

@@ -25,7 +25,8 @@ const CLOSE_MS = 3_000;
  * @throws {UsageError} No app was found.
  */
 export async function develop(request: DevRequest, json: boolean): Promise<number> {
-	projectOf(request.path, request.flags);
+	// A named file may have FLOTILLA_CONFIG, and only the child reads it.
+	if (request.envFiles === undefined) projectOf(request.path, request.flags);
 	using files = new WatchedFiles();
 	using interruption = new Interruption();
 	const stopped = interruption.requested();

@@ -10,6 +10,8 @@ export interface DevRequest {
 	readonly flags: Flags;
 	/** The arguments after `--`. */
 	readonly arguments: readonly string[];
+	/** The files of `--env-file`. By default, `.env` of the project. */
+	readonly envFiles: readonly string[] | undefined;
 }
 
 /** A message from the child process. */

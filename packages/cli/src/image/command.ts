@@ -15,7 +15,7 @@ export function addImage(cli: Command): void {
 		.addHelpText('after', EXAMPLES)
 		.action(async (path: string | undefined, options: ImageOptions) => {
 			const { buildImage } = await import('./image.ts');
-			process.exitCode = buildImage(path, options);
+			process.exitCode = await buildImage(path, options);
 		});
 }
 

@@ -2,6 +2,7 @@ import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { exitCodes, findProject, printRows, shownPath, UsageError } from '@flotilla/server/cli';
+import { requireStartable } from '../build/require-startable.ts';
 
 export interface ImageOptions {
 	readonly tag: string;
@@ -17,9 +18,9 @@ const RESPONSE_TIMEOUT_MS = 30_000;
  * Builds the Dockerfile of a project with the first builder that works.
  *
  * @returns The exit code.
- * @throws {UsageError} There is no builder, or no Dockerfile.
+ * @throws {UsageError} There is no builder or no Dockerfile, or the app would not start.
  */
-export function buildImage(path: string | undefined, options: ImageOptions): number {
+export async function buildImage(path: string | undefined, options: ImageOptions): Promise<number> {
 	const { directory } = findProject(path);
 	const { tag, base, context = directory, json } = options;
 	const dockerfile = join(directory, 'Dockerfile');
@@ -28,6 +29,7 @@ export function buildImage(path: string | undefined, options: ImageOptions): num
 			`${shownPath(directory)} has no Dockerfile. Copy it and .dockerignore from a project of \`flotilla new\`.`,
 		);
 	}
+	await requireStartable(path, {});
 	// Docker may be installed while its engine does not run.
 	const builder = BUILDERS.find(
 		(name) =>

@@ -45,7 +45,12 @@ export async function run(app: App, options: RunOptions): Promise<Fleet> {
 	return host.clock.detach(() => start(app, options, host));
 }
 
-async function start(app: App, options: RunOptions, host: Host): Promise<Fleet> {
+async function start(
+	app: App,
+	options: RunOptions,
+	host: Host,
+	goal: 'assembled' | 'running' = 'running',
+): Promise<Fleet> {
 	const { services, settings, rerunShare, limits, secretFiles, ...modules } = await checked(
 		app,
 		options,
@@ -134,12 +139,13 @@ async function start(app: App, options: RunOptions, host: Host): Promise<Fleet> 
 			databases,
 		});
 		close = () => fleet.close();
+		const isOnServer = server !== host.databases;
+		const plans = services.flatMap((service) => planOf(app, service, { databases, isOnServer }));
+		if (goal === 'assembled') return fleet;
 		const { operations = { host: '127.0.0.1', port: 0 } } = options;
 		// Opened before the migrations, so that a long migration does not look like a dead process.
 		if (operations !== false && options.host === undefined) await fleet.openOperations(operations);
 		if (member !== undefined) await member.join();
-		const isOnServer = server !== host.databases;
-		const plans = services.flatMap((service) => planOf(app, service, { databases, isOnServer }));
 		await migrating?.migrateAtStart(plans, { host, limits, telemetry });
 		await storage.record(directory);
 		storage.warnOfUnused(telemetry);
@@ -163,6 +169,22 @@ async function start(app: App, options: RunOptions, host: Host): Promise<Fleet> 
  */
 export async function checkOptions(app: App, options: Omit<RunOptions, 'dataDir'>): Promise<void> {
 	await checked(app, options, options.host ?? nodeHost());
+}
+
+/**
+ * Checks the implementations of the services as `run` does, and neither migrates nor starts them. For commands that
+ * prepare a release. It creates empty databases, so pass a temporary `dataDir`.
+ *
+ * @param inspect Gets the fleet before it is closed again. Its services cannot be called.
+ * @throws {FlotillaError} `FLOTILLA_CONFIGURATION`, `FLOTILLA_SERVICE_INVALID`
+ */
+export async function checkServices(
+	app: App,
+	options: Omit<RunOptions, 'databases'>,
+	inspect?: (fleet: Fleet) => Promise<void>,
+): Promise<void> {
+	await using fleet = await start(app, options, options.host ?? nodeHost(), 'assembled');
+	await inspect?.(fleet);
 }
 
 /**

@@ -8,6 +8,7 @@ import type { CopyOptions, CopyProgress, CopyResult } from '../backup/options.ts
 import { restore } from '../backup/restore.ts';
 import { keepNewest, snapshotName } from '../backup/retention.ts';
 import { verifySnapshot } from '../backup/snapshot/verify.ts';
+import { warnOfUnreadEnv } from '../config/env-file.ts';
 import type { Flags } from '../config/flags.ts';
 import { exitCodes } from '../exit-codes.ts';
 import { type OpenProject, openProject } from '../project/open-project.ts';
@@ -119,6 +120,7 @@ async function locateMove(target: string, { path, flags }: Named) {
 			'The target must be sqlite, a URL such as postgres://user@host/database, or members such as a=HOST:PORT,b=….',
 		);
 	const opened = await openProject(path, flags);
+	await warnOfUnreadEnv(opened.project.directory);
 	const { app, settings } = opened;
 	const { member: _member, members: _members, protocol: _protocol, ...alone } = settings;
 	// The configuration may name the new members already.
@@ -148,6 +150,7 @@ async function locateMove(target: string, { path, flags }: Named) {
 
 async function locate({ path, flags }: Named) {
 	const opened = await openProject(path, flags);
+	await warnOfUnreadEnv(opened.project.directory);
 	return { app: opened.app, location: await locationOf(opened) };
 }
 

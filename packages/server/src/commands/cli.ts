@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
-import { styleText } from 'node:util';
+import { parseArgs, styleText } from 'node:util';
 import { Command, CommanderError } from 'commander';
+import { loadEnvFiles } from '../config/env-file.ts';
 import { exitCodes } from '../exit-codes.ts';
 import { paintError } from '../terminal/paint.ts';
 import { printableLines } from '../terminal/printable.ts';
@@ -53,13 +54,36 @@ export async function runCommand(
 	});
 	process.on('exit', reportUnfinished);
 	try {
-		const [own, behind] = splitArguments(args);
+		const [own, behind] = splitArguments(await applyEnvFiles(args));
 		await commands(behind).parseAsync(own, { from: 'user' });
 	} catch (error) {
 		process.exitCode = await report(error, explain);
 		// An imported module of the user may keep the process alive.
 		if (error instanceof UsageError) process.exit();
 	}
+}
+
+/** Lists `--env-file` among the options of each command. `runCommand` applies it, before any of them reads a variable. */
+export function withEnvFiles(command: Command): Command {
+	for (const one of command.commands) withEnvFiles(one);
+	const hasOwn = command.options.some(({ long }) => long === '--env-file');
+	if (hasOwn || command.commands.length > 0) return command;
+	return command.option('--env-file <FILE>', 'read environment variables from a file; repeatable');
+}
+
+/** Loads the files of `--env-file`, and returns the other arguments. `dev` reads its files again at each start. */
+async function applyEnvFiles(args: readonly string[]): Promise<readonly string[]> {
+	if (args[0] === 'dev') return args;
+	const options = { 'env-file': { type: 'string' } } as const;
+	const { tokens } = parseArgs({ args: [...args], options, strict: false, tokens: true });
+	const named = tokens.flatMap((token) =>
+		token.kind === 'option' && token.name === 'env-file' && token.value !== undefined ? token : [],
+	);
+	await loadEnvFiles(named.map(({ value }) => value));
+	const used = named.flatMap(({ index, inlineValue }) =>
+		inlineValue ? index : [index, index + 1],
+	);
+	return args.filter((_, index) => !used.includes(index));
 }
 
 /** Node's exit code when a top-level `await` never settles. */

@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 import { addBackupCommands } from './backup.ts';
-import { createCli, runCommand } from './cli.ts';
+import { createCli, runCommand, withEnvFiles } from './cli.ts';
 import { addMesh } from './mesh.ts';
 import { addMigrate } from './migrate.ts';
 import { addOperatorCommands } from './operator-commands.ts';
@@ -27,6 +27,6 @@ export function main(args: readonly string[], addMore?: (cli: Command) => void):
 		addOperatorCommands(cli);
 		addMore?.(cli);
 		const hint = 'The commands for development need `npm install --save-dev @flotilla/cli`.';
-		return cli.showHelpAfterError(hint).addHelpText('after', hint);
+		return withEnvFiles(cli).showHelpAfterError(hint).addHelpText('after', hint);
 	});
 }

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { isFlotillaError } from 'flotilla';
 import { migrateApp, type PendingMigration } from 'flotilla/run';
+import { warnOfUnreadEnv } from '../config/env-file.ts';
 import type { Flags } from '../config/flags.ts';
 import { runLimitsOf } from '../config/limits.ts';
 import { exitCodes } from '../exit-codes.ts';
@@ -27,6 +28,7 @@ export async function migrate(
 	{ check = false, json }: MigrateOptions,
 ): Promise<number> {
 	const { settings, app } = await openProject(path, flags);
+	await warnOfUnreadEnv(settings.projectDir);
 	const databases = await databasesOf(app, settings);
 	if (databases !== undefined && !('open' in databases)) {
 		throw new UsageError(

@@ -19,8 +19,15 @@ export interface OpenProject {
 	readonly reject: Reject;
 }
 
-/** @throws {UsageError} There is no such app, or its `processes` are wrong. */
-export async function openProject(path: string | undefined, flags: Flags): Promise<OpenProject> {
+/**
+ * @param onScript Called if the module starts the app itself.
+ * @throws {UsageError} There is no such app, or its `processes` are wrong.
+ */
+export async function openProject(
+	path: string | undefined,
+	flags: Flags,
+	onScript: () => never = rejectScript,
+): Promise<OpenProject> {
 	const project = projectOf(path, flags);
 	const settings = await readSettings(project, flags);
 	const source = appSourceOf(project, settings.app);
@@ -36,7 +43,7 @@ export async function openProject(path: string | undefined, flags: Flags): Promi
 	return { project, settings, app, groups, reject };
 }
 
-function onScript(): never {
+function rejectScript(): never {
 	throw new UsageError(
 		'The module starts the app itself. This command needs one that exports the app by default.',
 	);

@@ -1,6 +1,7 @@
 import type { App } from 'flotilla';
 import { main, type Process } from 'flotilla/run';
 import type { Config, Settings } from '../config/config.ts';
+import { warnOfUnreadEnv } from '../config/env-file.ts';
 import type { Flags } from '../config/flags.ts';
 import type { Server } from '../serve/instance.ts';
 import { serve } from '../serve/serve.ts';
@@ -22,6 +23,8 @@ export interface ProjectRun {
 	readonly flags: Flags;
 	/** The arguments after `--`, for a module with its own `main()`. */
 	readonly arguments: readonly string[];
+	/** Whether this is a process of `flotilla up`, which has looked at the project itself. */
+	readonly isPart?: boolean;
 	/** Called if the module has its own `main()`, before that starts. */
 	readonly onScript?: () => void;
 	/** Starts the app that the module exports. */
@@ -39,10 +42,13 @@ export async function runProject(run: ProjectRun): Promise<void> {
 	try {
 		loaded = await load(run);
 	} catch (error) {
+		// A variable that is missing may be the reason.
+		if (!run.isPart) await warnOfUnreadEnv(run.project.directory);
 		if (error instanceof UsageError) throw error;
 		// `main` reports the error and exits, as for every failure to start.
 		return main(() => Promise.reject(error));
 	}
+	if (!run.isPart) await warnOfUnreadEnv(run.project.directory);
 	if (loaded === undefined) return;
 	if (run.arguments.length > 0) {
 		throw new UsageError(

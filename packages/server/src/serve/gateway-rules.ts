@@ -2,16 +2,22 @@ import type { GatewayRules, Verifier } from '@flotilla/gateway';
 import { FlotillaError } from 'flotilla';
 import type { Fleet } from 'flotilla/run';
 import type { Settings } from '../config/config.ts';
+import { lockPath, readLock } from '../project/lock-file.ts';
 import { defined } from './defined.ts';
 
 /** Returns the options of the gateway that can change while it runs. */
 export async function gatewayRulesOf(settings: Settings, fleet: Fleet): Promise<GatewayRules> {
-	const { pages, cors, routes, transforms, errors, rates, trustedProxies } = settings;
-	const { docs, graphql, title, version, description } = settings;
 	const auth = await verifierOf(settings, fleet);
 	if (auth === undefined) warnOfClosedOperations(fleet);
+	return { ...rulesOf(settings), ...defined({ auth }) };
+}
+
+/** Returns those options without `auth`. */
+export function rulesOf(settings: Settings): GatewayRules {
+	const { pages, cors, routes, transforms, errors, rates, trustedProxies } = settings;
+	const { docs, graphql, title, version, description } = settings;
 	return {
-		...defined({ auth, pages, cors, routes, transforms, errors, rates, trustedProxies }),
+		...defined({ pages, cors, routes, transforms, errors, rates, trustedProxies }),
 		...defined({ title, version, description }),
 		...(docs === false && { docs }),
 		...(graphql && { graphql }),
@@ -37,4 +43,10 @@ function warnOfClosedOperations(fleet: Fleet): void {
 		operations: closed.slice(0, 10).map(({ address }) => address),
 		count: closed.length,
 	});
+}
+
+export function grpcOf({ grpc, projectDir }: Settings): Exclude<Settings['grpc'], false> {
+	if (grpc !== true) return grpc || undefined;
+	const lock = readLock(lockPath(projectDir));
+	return lock === undefined ? true : { lock };
 }

@@ -12,7 +12,7 @@ import { directoriesOf } from './data-directory.ts';
 import { databasesOf } from './database.ts';
 import { defined } from './defined.ts';
 import { followConfiguration } from './follow-configuration.ts';
-import { gatewayRulesOf } from './gateway-rules.ts';
+import { gatewayRulesOf, grpcOf } from './gateway-rules.ts';
 import type { Launch } from './launch.ts';
 import { hasGateway, hasPeers, isReplicated, transportOf } from './part.ts';
 import { adviseOn } from './port-in-use.ts';
@@ -159,10 +159,4 @@ async function openGateway(
 		...rules,
 	});
 	return verifier.follow(opened, rules);
-}
-
-function grpcOf({ grpc, projectDir }: Settings): Exclude<Settings['grpc'], false> {
-	if (grpc !== true) return grpc || undefined;
-	const lock = readLock(lockPath(projectDir));
-	return lock === undefined ? true : { lock };
 }

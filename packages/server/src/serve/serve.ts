@@ -1,6 +1,7 @@
 import { type App, FlotillaError } from 'flotilla';
 import { rejectUnknownOptions } from 'flotilla/gateway';
 import type { Config, Settings } from '../config/config.ts';
+import { warnOfUnreadEnv } from '../config/env-file.ts';
 import { type ConfigSources, readConfig } from '../config/read-config.ts';
 import { importApp } from '../project/app-module.ts';
 import { closingWith, type Server, startInstance } from './instance.ts';
@@ -32,6 +33,9 @@ export async function serve(config: Config, options: ServeOptions = {}): Promise
 	rejectUnknownOptions<ServeOptions>('options', options, known);
 	const { features = [], ...sources } = options;
 	const settings = await readConfig(config, sources);
+	// A command passes its flags, and has warned already.
+	if ((sources.flags ?? sources.environment) === undefined)
+		await warnOfUnreadEnv(settings.projectDir);
 	if (settings.serve !== undefined && isReplicated(settings)) {
 		const message = "A member of replicated databases runs the whole app. Remove 'serve'.";
 		throw new FlotillaError('FLOTILLA_CONFIGURATION', message);

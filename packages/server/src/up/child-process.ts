@@ -21,6 +21,8 @@ export interface ChildOptions<Message> {
 	readonly request: object;
 	/** Changes of its environment. Unlike arguments, other users cannot read them. */
 	readonly variables?: NodeJS.ProcessEnv;
+	/** Whether to drop its standard output. By default, it shares that of this process. */
+	readonly ignoresOutput?: boolean;
 	/** Receives what it sends with `process.send` or `sendBlocking`. */
 	readonly onMessage: (message: Message) => void;
 	/** Receives its standard error. */
@@ -38,12 +40,13 @@ export class AppChild<Message> {
 	readonly ended: Promise<Ended>;
 	readonly #process: ChildProcess;
 
-	constructor({ entry, request, variables, onMessage, onErrorOutput }: ChildOptions<Message>) {
+	constructor(options: ChildOptions<Message>) {
+		const { entry, request, variables, ignoresOutput, onMessage, onErrorOutput } = options;
 		// This file and the entry point are either both compiled or both TypeScript.
 		const module = `${fileURLToPath(entry)}${extname(import.meta.url)}`;
 		const child = fork(module, [JSON.stringify(request)], {
 			env: { ...process.env, ...variables },
-			stdio: ['ignore', 'inherit', 'pipe', 'ipc', 'pipe'],
+			stdio: ['ignore', ignoresOutput ? 'ignore' : 'inherit', 'pipe', 'ipc', 'pipe'],
 			// Ctrl-C in a terminal then reaches only this process, which asks the child once. A child that is asked twice
 			// drops its calls.
 			detached: true,

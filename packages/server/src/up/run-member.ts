@@ -10,6 +10,7 @@ export async function runMember(features: App['features']): Promise<void> {
 	const { path, flags, defaults, stopMs } = JSON.parse(process.argv[2] ?? '') as MemberRequest;
 	endAfterParent(stopMs);
 	await runProject({
+		isPart: true,
 		project: projectOf(path, flags),
 		flags,
 		arguments: [],

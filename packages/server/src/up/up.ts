@@ -3,6 +3,7 @@ import type { Collector } from '@flotilla/opentelemetry/collector';
 import type { App } from 'flotilla';
 import { addressLines } from '../commands/addresses.ts';
 import type { Settings } from '../config/config.ts';
+import { warnOfUnreadEnv } from '../config/env-file.ts';
 import type { Flags } from '../config/flags.ts';
 import { exitCodes } from '../exit-codes.ts';
 import { warnOfConnectionTotal } from '../project/connection-total.ts';
@@ -61,6 +62,7 @@ export interface FleetPlace {
 export async function up({ path, flags, instances, json, tools }: UpRequest): Promise<number> {
 	const opened = await openProject(path, flags);
 	const { settings, app } = opened;
+	await warnOfUnreadEnv(settings.projectDir);
 	const isGroup = isReplicated(settings);
 	const plan = isGroup
 		? planMembers(opened, instances)

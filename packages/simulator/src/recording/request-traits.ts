@@ -1,5 +1,6 @@
 /** Headers such as `Idempotency-Key`, and those of providers with other names. Not `X-Request-Id`, which only traces. */
-const KEY_HEADER = /idempoten\w*(?:-key|-token|-id)?$|^(?:paypal|repeatability)-request-id$/;
+const KEY_HEADER =
+	/idempoten\w*(?:-key|-token|-id)?$|^(?:paypal|repeatability)-request-id$|^webhook-id$/;
 /** In a JSON body or a form, as at Square and AWS. A `client_token` is usually a credential. */
 const KEY_FIELD = /(?:"|^|&)(?:[iI]dempoten\w+|Client(?:Request)?Token)(?:"\s*:\s*"|=)([^"&]+)/;
 

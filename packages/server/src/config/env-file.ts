@@ -1,0 +1,64 @@
+import { statSync } from 'node:fs';
+import { resolve } from 'node:path';
+import { parseEnv } from 'node:util';
+import { shownPath } from '../terminal/shown-path.ts';
+import { warn } from '../terminal/warn.ts';
+import { UsageError } from '../usage-error.ts';
+
+/** The number of variables that a message names. */
+const VARIABLES_NAMED = 5;
+
+/**
+ * Adds the variables of files to the environment. A later file overrides an earlier one, and none overrides the
+ * environment.
+ *
+ * @returns The names of the added variables.
+ * @throws {UsageError} A file cannot be read. Nothing was added.
+ */
+export async function loadEnvFiles(paths: readonly string[]): Promise<readonly string[]> {
+	const variables: NodeJS.Dict<string> = Object.assign(
+		{},
+		...(await Promise.all(paths.map(variablesIn))),
+	);
+	const added = Object.keys(variables).filter(isUnset);
+	for (const name of added) process.env[name] = variables[name];
+	return added;
+}
+
+/**
+ * Warns of each `.env`, in the project or the working directory, with variables that the environment lacks. Call it
+ * after the configuration has run, which may load the file itself.
+ */
+export async function warnOfUnreadEnv(projectDir: string): Promise<void> {
+	for (const path of new Set([resolve(projectDir, '.env'), resolve('.env')])) {
+		// A virtual environment of Python may have the same name.
+		if (!statSync(path, { throwIfNoEntry: false })?.isFile()) continue;
+		const names = await variablesIn(path).then(Object.keys, () => undefined);
+		const unset = names?.filter(isUnset);
+		if (unset?.length === 0) continue;
+		const lack = unset === undefined ? '' : `, so this process lacks ${listOfVariables(unset)}`;
+		const shown = shownPath(path);
+		warn(`${shown} is not read${lack}. To read it, add --env-file ${shown}.`);
+	}
+}
+
+/** `A, B and 3 more` */
+export function listOfVariables(names: readonly string[]): string {
+	const left = names.length - VARIABLES_NAMED;
+	return names.slice(0, VARIABLES_NAMED).join(', ') + (left > 0 ? ` and ${left} more` : '');
+}
+
+/** Node's `process.loadEnvFile` would take a byte order mark for part of a name, and misread other encodings. */
+async function variablesIn(path: string): Promise<NodeJS.Dict<string>> {
+	const { readTextFile } = await import('flotilla/engine');
+	try {
+		return parseEnv(readTextFile(path));
+	} catch (error) {
+		const { message, syscall } = error as NodeJS.ErrnoException;
+		throw new UsageError(syscall ? `${shownPath(path)} cannot be read: ${message}` : message);
+	}
+}
+
+function isUnset(name: string): boolean {
+	return process.env[name] === undefined;
+}

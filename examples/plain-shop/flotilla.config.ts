@@ -11,7 +11,7 @@ export default {
 	auth: {
 		verifier: (fleet) => {
 			const keys = () => fleet.client(Users).prepareKeys();
-			const customers = jwt({ issuer, keys, scopes: ['user'] });
+			const customers = jwt({ issuer, audience: issuer, keys, tenants: [], scopes: ['user'] });
 			const token = process.env.STORE_OPERATOR_TOKEN;
 			if (token === undefined) return customers;
 			return credentials(bearerToken({ token, principal: operator }), customers);

@@ -49,7 +49,9 @@ async function gatewayScenario(): Promise<void> {
 	assert.equal(await statusOf('/graphql?query={__typename}'), 200);
 	endStep('graphql');
 
-	await server.reconfigure({ auth: jwt({ issuer: 'a', keys: async () => ({ keys: [] }) }) });
+	await server.reconfigure({
+		auth: jwt({ issuer: 'a', audience: 'a', keys: async () => ({ keys: [] }) }),
+	});
 	assert.equal(await statusOf('/v1/hello', { headers: { authorization: 'Bearer a' } }), 401);
 	endStep('jwt and docs');
 

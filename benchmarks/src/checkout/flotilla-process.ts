@@ -27,7 +27,13 @@ async function verifierOf(fleet: Fleet, token: string): Promise<Verifier> {
 	const principal = { subject: 'operator', issuer: tokenIssuer, scopes: ['operator'] };
 	return credentials(
 		bearerToken({ token, principal }),
-		jwt({ issuer: tokenIssuer, keys: () => users.keys(), scopes: ['user'] }),
+		jwt({
+			issuer: tokenIssuer,
+			audience: tokenIssuer,
+			keys: () => users.keys(),
+			tenants: [],
+			scopes: ['user'],
+		}),
 	);
 }
 

@@ -1,6 +1,7 @@
 import {
 	bearerToken,
 	credentials,
+	granting,
 	loopback,
 	type Verified,
 	type Verifier,
@@ -19,7 +20,10 @@ export function consoleVerifier(options: ConsoleOptions, token: string): Verifie
 	const isDevelopment = options.isDevelopment && process.env.NODE_ENV !== 'production';
 	return credentials(
 		bearerToken({ token, principal: operator('console-token') }),
-		lettingOperatorsView(options.auth ?? appVerifier(options)),
+		granting(
+			{ tenants: 'all', scopes: 'all' },
+			lettingOperatorsView(options.auth ?? appVerifier(options)),
+		),
 		...(isDevelopment ? [loopback({ principal: operator('developer') })] : []),
 	);
 }

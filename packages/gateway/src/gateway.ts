@@ -129,7 +129,7 @@ export interface Gateway extends AsyncDisposable {
  *   missing or use a path that is taken;
  *   `FLOTILLA_CONTRACT_INVALID`: a path or query cannot represent the input of an operation.
  * @example
- * await using server = await gateway(fleet, { port: 8080, auth: jwt({ issuer, keys }) });
+ * await using server = await gateway(fleet, { port: 8080, auth: jwt({ issuer, audience }) });
  */
 export async function gateway(fleet: Fleet, options: GatewayOptions = {}): Promise<Gateway> {
 	if (options.listener !== undefined && (options.port ?? options.host) !== undefined) {

@@ -6,9 +6,16 @@ export {
 	type ClientCertificatesOptions,
 	clientCertificates,
 } from './credentials/client-certificates.ts';
+export type { Grants } from './credentials/grants.ts';
 export { type JwtAlgorithm, type JwtOptions, jwt } from './credentials/jwt.ts';
 export { loopback } from './credentials/loopback.ts';
-export { bearerToken, credentials, type Verified, type Verifier } from './credentials/verifier.ts';
+export {
+	bearerToken,
+	credentials,
+	granting,
+	type Verified,
+	type Verifier,
+} from './credentials/verifier.ts';
 // Browsers.
 export type { CorsOptions } from './cross-origin.ts';
 // Routes.

@@ -8,7 +8,7 @@ import { run } from 'flotilla/run';
 import { z } from 'zod';
 import { apiKeys } from './credentials/api-keys.ts';
 import { clientCertificates } from './credentials/client-certificates.ts';
-import { credentials, type Verified } from './credentials/verifier.ts';
+import { credentials, granting, type Verified } from './credentials/verifier.ts';
 import { gateway } from './gateway.ts';
 import { Upstream } from './proxy/testing-upstream.ts';
 import { proxy } from './proxy-route.ts';
@@ -118,8 +118,11 @@ test('caches learn that a proxied response depends on the credentials', async ()
 
 test('credentials with an unusable tenant get 401, whichever verifier accepts them', async () => {
 	for (const tenant of ['', 7, null, ['acme'], 'a\0', 'a\ud83d', 'a'.repeat(256)]) {
+		const all = { tenants: 'all', scopes: 'all' } as const;
 		const keys = apiKeys({ find: async () => ({ ...ada, tenant: tenant as string }) });
-		await using server = await openTestGateway({ auth: credentials(auth, keys) });
+		await using server = await openTestGateway({
+			auth: credentials(granting(all, auth), granting(all, keys)),
+		});
 		for (const headers of [headersOf(tenant), { 'x-api-key': 'key' }]) {
 			assert.equal((await server.fetch('/v1/probe/a', { headers })).status, 401, String(tenant));
 		}

@@ -12,5 +12,5 @@ export async function customerTokens(fleet: Fleet): Promise<Verifier> {
 		await users.prepareKeys();
 		return users.keys();
 	};
-	return jwt({ issuer: tokenIssuer, keys, scopes: ['user'] });
+	return jwt({ issuer: tokenIssuer, audience: tokenIssuer, keys, tenants: [], scopes: ['user'] });
 }

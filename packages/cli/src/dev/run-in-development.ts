@@ -1,6 +1,6 @@
 import { lookup } from 'node:dns/promises';
 import { join } from 'node:path';
-import { credentials, type Verifier } from '@flotilla/gateway';
+import { credentials, granting, type Verifier } from '@flotilla/gateway';
 import { serve } from '@flotilla/server';
 import {
 	DEVELOPER_TOKEN_FILE,
@@ -59,7 +59,9 @@ async function start(
 	const { dataDir: data } = directoriesOf(app, settings);
 	const verifier = async (fleet: Fleet): Promise<Verifier> => {
 		const [own, configured] = [await developer(fleet, data), await verifierOf(settings, fleet)];
-		return configured === undefined ? own : credentials(own, configured);
+		if (configured === undefined) return own;
+		// Production has no developer, so the configured verifier need not reckon with one.
+		return credentials(own, granting({ tenants: 'all', scopes: 'all' }, configured));
 	};
 	const tokenFile = shownPath(join(data, DEVELOPER_TOKEN_FILE));
 	const hint = `In development, a token for all operations is in the file ${tokenFile}.`;

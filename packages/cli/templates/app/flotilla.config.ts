@@ -9,7 +9,7 @@ export default {
 	// Every operation of this app requires a token with the scope `till`. `flotilla dev` makes one
 	// for this machine. To accept tokens of your users, add a verifier:
 	//
-	//   auth: jwt({ issuer: 'https://login.example', keys: ..., scopes: ['till'] }),
+	//   auth: jwt({ issuer: 'https://login.example', audience: 'my-api', scopes: ['till'] }),
 	//
 	// with `jwt` of the package @flotilla/gateway. Without it, `flotilla run` rejects all calls.
 } satisfies Config;

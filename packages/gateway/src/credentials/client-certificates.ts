@@ -39,7 +39,10 @@ export function clientCertificates(options: ClientCertificatesOptions): Verifier
 		const hasExpired = Number(client?.principal?.expiresAtMs) < Date.now();
 		return hasExpired ? { principal: undefined } : client;
 	};
-	return Object.assign(async () => undefined, { certificate: { authority, clientOf } });
+	return Object.assign(async () => undefined, {
+		certificate: { authority, clientOf },
+		unstated: [],
+	});
 }
 
 function certifiedClient(

@@ -5,19 +5,20 @@ import { openTestGateway } from '../testing-gateway.ts';
 import { apiKeys } from './api-keys.ts';
 import { Credentials } from './credentials.ts';
 import { TokenSources } from './token-sources.ts';
-import { bearerToken, credentials, type Verifier } from './verifier.ts';
+import { bearerToken, credentials, granting, type Verifier } from './verifier.ts';
 
 const operator = { subject: 'op', issuer: 'local', scopes: ['user'] };
 const machine = { subject: 'till-7', issuer: 'keys', scopes: ['user'] };
 const token = 'a-token-of-the-operator';
 const key = 'a-key-of-the-seventh-till';
+const all = { tenants: 'all', scopes: 'all' } as const;
 const knows = bearerToken({ token, principal: operator });
 const knowsNobody: Verifier = async () => undefined;
 const broken: Verifier = async () => {
 	throw new Error('connect ECONNREFUSED');
 };
 const ofKey = createHash('sha256').update(key).digest('hex');
-const keys = apiKeys({ find: async (digest) => (digest === ofKey ? machine : undefined) });
+const keys = apiKeys({ find: async (digest) => (digest === ofKey ? machine : undefined), ...all });
 const both = credentials(knows, keys);
 
 const unauthenticated = { code: 'FLOTILLA_UNAUTHENTICATED' };
@@ -53,7 +54,7 @@ test('the sender of a bearer token is its principal, and nobody becomes a guest 
 
 test('an expired token still stands for its holder', async () => {
 	const expired: Verifier = Object.assign(async () => undefined, { expired: knows });
-	for (const verify of [expired, credentials(knowsNobody, expired)]) {
+	for (const verify of [expired, credentials(granting(all, knowsNobody), granting(all, expired))]) {
 		const sender = await new Credentials({
 			tokens: new TokenSources([]),
 			headers: { authorization: `Bearer ${token}` },

@@ -82,7 +82,7 @@ test('a good token stands for its subject, with its scopes and tenant', async ()
 
 test('the tenant comes from the claim `tenant`, unless another one is named', async () => {
 	const both = await token({ tenant: 'acme', org: 'globex' });
-	const options = { issuer, keys: standardKeys, clock: new TestClock() };
+	const options = { issuer, audience: 'shop', keys: standardKeys, clock: new TestClock() };
 	assert.equal((await jwt(options)(both))?.tenant, 'acme');
 	assert.equal((await jwt({ ...options, tenantClaim: 'org' })(both))?.tenant, 'globex');
 });
@@ -95,20 +95,38 @@ test('a token with an unusable tenant is invalid, and one without the claim has 
 });
 
 test('an issuer names only the tenants that it may name', async () => {
-	const verify = jwt({ issuer, keys: standardKeys, clock: new TestClock(), tenants: ['globex'] });
+	const verify = jwt({
+		issuer,
+		audience: 'shop',
+		keys: standardKeys,
+		clock: new TestClock(),
+		tenants: ['globex'],
+	});
 	assert.equal((await verify(await token({ tenant: 'globex' })))?.tenant, 'globex');
 	assert.equal(await verify(await token({ tenant: 'acme' })), undefined);
 });
 
 test('an issuer grants only the scopes that it may grant', async () => {
-	const verify = jwt({ issuer, keys: standardKeys, clock: new TestClock(), scopes: ['user'] });
+	const verify = jwt({
+		issuer,
+		audience: 'shop',
+		keys: standardKeys,
+		clock: new TestClock(),
+		scopes: ['user'],
+	});
 	for (const scope of ['user operator', ['operator', 'user']]) {
 		const signed = await token({ scope });
 		assert.deepEqual((await verify(signed))?.scopes, ['user']);
 		assert.deepEqual((await verify(signed))?.scopes, ['user'], 'also when it is remembered');
 	}
 	assert.deepEqual((await verify(await token({ scope: 'operator' })))?.scopes, []);
-	const none = jwt({ issuer, keys: standardKeys, clock: new TestClock(), scopes: [] });
+	const none = jwt({
+		issuer,
+		audience: 'shop',
+		keys: standardKeys,
+		clock: new TestClock(),
+		scopes: [],
+	});
 	assert.deepEqual((await none(await token()))?.scopes, []);
 });
 
@@ -279,7 +297,7 @@ test('the clocks may differ by the tolerance', async () => {
 test('a new key of the issuer is found, and a withdrawn one is forgotten after ten minutes', async () => {
 	const clock = new TestClock();
 	let current = [['a', keys.publicKey]] as [string, CryptoKey][];
-	const verify = jwt({ issuer, keys: () => keySet(current), clock });
+	const verify = jwt({ issuer, audience: 'shop', keys: () => keySet(current), clock });
 	const old = await token({ exp: nowSeconds + 10_000 });
 	assert.ok(await verify(old));
 	current = [['b', unrelated.publicKey]];
@@ -293,7 +311,7 @@ test('a new key of the issuer is found, and a withdrawn one is forgotten after t
 test('an issuer that withdraws all its keys ends their tokens too', async () => {
 	const clock = new TestClock();
 	let current = standardKeys;
-	const verify = jwt({ issuer, clock, keys: () => current() });
+	const verify = jwt({ issuer, audience: 'shop', clock, keys: () => current() });
 	const signed = await token({ exp: 4e9 });
 	assert.ok(await verify(signed));
 	current = () => keySet([]);
@@ -307,6 +325,7 @@ test('a flood of invented keys makes one fetch in five seconds, and a new key is
 	let current = standardKeys;
 	const verify = jwt({
 		issuer,
+		audience: 'shop',
 		clock,
 		keys: () => {
 			fetches++;
@@ -335,6 +354,7 @@ test('callers at the same time share the first fetch', async () => {
 	let fetches = 0;
 	const verify = jwt({
 		issuer,
+		audience: 'shop',
 		clock: new TestClock(),
 		keys: () => {
 			fetches++;
@@ -353,6 +373,7 @@ test('without keys nothing is known about a token, and fetching is tried again a
 	let down = true;
 	const verify = jwt({
 		issuer,
+		audience: 'shop',
 		clock,
 		keys: async () => {
 			fetches++;
@@ -378,7 +399,7 @@ test('an issuer that does not respond locks nobody out', async () => {
 	const clock = new TestClock();
 	const never = new Promise<JSONWebKeySet>(() => {});
 	let current = standardKeys;
-	const verify = jwt({ issuer, clock, keys: () => current() });
+	const verify = jwt({ issuer, audience: 'shop', clock, keys: () => current() });
 	const tokens = await Promise.all(
 		[1, 2, 3, 4].map((jti) => token({ jti: `${jti}`, exp: nowSeconds + 10_000 })),
 	);
@@ -398,7 +419,7 @@ test('an issuer that does not respond locks nobody out', async () => {
 
 test('symmetric algorithms cannot be allowed', () => {
 	assert.throws(
-		() => jwt({ issuer, keys: standardKeys, algorithms: ['HS256' as never] }),
+		() => jwt({ issuer, audience: 'shop', keys: standardKeys, algorithms: ['HS256' as never] }),
 		TypeError,
 	);
 });

@@ -1,19 +1,17 @@
 import type { Principal } from 'flotilla';
 import { isTenant } from 'flotilla/gateway';
 import type { JSONWebKeySet, JWTPayload } from 'jose';
+import { type Grants, restrictionOf, unstatedBy } from './grants.ts';
 import { checkProviderUrl, providerKeys } from './provider-keys.ts';
 import { type Expiring, VerifiedTokens } from './verified-tokens.ts';
 import type { Verifier } from './verifier.ts';
 
 /** The trusted issuer, and the trusted claims of its tokens. */
-export interface JwtOptions {
+export interface JwtOptions extends Grants {
 	/** The required `iss` of tokens. */
 	readonly issuer: string;
-	/**
-	 * The required `aud` of tokens. By default, tokens of this issuer are valid for any audience. Required without
-	 * `keys`, because a provider has tokens for other systems, too.
-	 */
-	readonly audience?: string;
+	/** The required `aud` of tokens, because an issuer may have tokens for other systems, too. That of `sessions` is their issuer by default. */
+	readonly audience: string;
 	/**
 	 * Fetches the issuer's public keys, which are cached for ten minutes. Rejects when that fails; after five
 	 * seconds without a response, it counts as failed. If omitted, `issuer` is the URL of an OpenID Connect provider, whose
@@ -28,20 +26,10 @@ export interface JwtOptions {
 	/** The claim with the scopes: a string of words, or a list of strings. Default: `scope`. */
 	readonly scopesClaim?: string;
 	/**
-	 * The scopes that this issuer may grant; others in its tokens are dropped. Default: all. Set it so
-	 * that an issuer of customers cannot create operators.
-	 */
-	readonly scopes?: readonly string[];
-	/**
 	 * The claim with the tenant; `tenant` by default, as in the tokens of `sessions`. A token without the claim has no tenant. A token
 	 * is invalid if the claim is anything but a string of 1 to 255 characters.
 	 */
 	readonly tenantClaim?: string;
-	/**
-	 * The tenants that this issuer may name; a token with another one is invalid. All by default. Set it if a customer
-	 * runs the issuer, which could otherwise sign tokens for every other tenant.
-	 */
-	readonly tenants?: readonly string[];
 	/** The tolerated difference from the issuer's clock in seconds, 0 to 300. Default: 5. */
 	readonly clockToleranceSeconds?: number;
 	/** Replaces the clock of the process, for tests. */
@@ -81,16 +69,23 @@ export function jwt(options: JwtOptions): Verifier {
 		throw new TypeError(`clockToleranceSeconds is ${tolerance}, but must be 0 to 300.`);
 	}
 	const isProvider = options.keys === undefined;
-	if (isProvider && audience === undefined) {
-		throw new TypeError(`${issuer} has tokens for other systems, too: jwt() needs your audience.`);
+	// Also for a variable that is unset or empty: the claim would not be checked.
+	if (typeof issuer !== 'string' || issuer === '') throw new TypeError('jwt() needs an issuer.');
+	if (typeof audience !== 'string' || audience === '') {
+		const ofSessions = isProvider
+			? ''
+			: ` For tokens of \`sessions\`, add \`audience: '${issuer}'\`.`;
+		throw new TypeError(
+			`${issuer} may have tokens for other systems, too: jwt() needs your audience.${ofSessions}`,
+		);
 	}
 	if (isProvider) checkProviderUrl(issuer);
 	const usual = ['EdDSA', 'Ed25519', 'ES256', ...(isProvider ? ['RS256'] : [])];
 	const algorithms: string[] = [...(options.algorithms ?? usual)];
-	const symmetric = algorithms.find((name) => !/^(?:Ed25519|EdDSA|(?:ES|PS|RS)\d+)$/.test(name));
+	const symmetric = algorithms.find((one) => !/^(?:Ed25519|EdDSA|(?:ES|PS|RS)\d+)$/.test(one));
 	if (symmetric !== undefined) throw new TypeError(`The algorithm ${symmetric} is not asymmetric.`);
-	const granted = options.scopes === undefined ? undefined : new Set(options.scopes);
-	const tenants = options.tenants && new Set(options.tenants);
+	const name = `jwt() of '${issuer}'`;
+	const restrict = restrictionOf(name, options);
 	const keys = options.keys ?? (() => providerKeys(issuer));
 	// Only a gateway that verifies tokens loads jose.
 	const checker = import('./token-checker.ts').then(({ tokenChecker }) =>
@@ -102,10 +97,8 @@ export function jwt(options: JwtOptions): Verifier {
 		if (!Number.isSafeInteger(payload.exp)) return undefined;
 		const principal = principalOf(payload, issuer, tenantClaim);
 		if (principal === undefined) return undefined;
-		if (principal.tenant !== undefined && tenants?.has(principal.tenant) === false)
-			return undefined;
 		const expiresAtMs = ((payload.exp as number) + tolerance) * 1_000;
-		return { ...principal, scopes: scopesOf(payload[scopesClaim], granted), expiresAtMs };
+		return restrict({ ...principal, scopes: scopesOf(payload[scopesClaim]), expiresAtMs });
 	};
 	/** Examines a token, and returns its holder if it is genuine. */
 	const examine = async (token: string): Promise<CheckedToken | undefined> => {
@@ -124,7 +117,7 @@ export function jwt(options: JwtOptions): Verifier {
 		const { holder, hasExpired = false } = (await examine(token)) ?? {};
 		return hasExpired ? holder : undefined;
 	};
-	return Object.assign(verify, { expired });
+	return Object.assign(verify, { expired, unstated: unstatedBy(name, options) });
 }
 
 interface CheckedToken {
@@ -147,11 +140,8 @@ function principalOf(
 	return isTenant(tenant) ? { subject: sub, issuer, tenant } : undefined;
 }
 
-/** The scopes in a claim that the issuer may grant. */
-function scopesOf(claim: unknown, granted: ReadonlySet<string> | undefined): readonly string[] {
+function scopesOf(claim: unknown): readonly string[] {
 	const named: unknown = typeof claim === 'string' ? claim.split(' ') : claim;
 	if (!Array.isArray(named)) return [];
-	return named
-		.filter((scope): scope is string => typeof scope === 'string' && scope !== '')
-		.filter((scope) => granted?.has(scope) ?? true);
+	return named.filter((scope): scope is string => typeof scope === 'string' && scope !== '');
 }

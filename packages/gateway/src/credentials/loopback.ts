@@ -14,6 +14,7 @@ const PROXY_HEADERS = ['forwarded', 'via', 'x-forwarded-for', 'x-forwarded-host'
  */
 export function loopback({ principal }: { readonly principal: Principal }): Verifier {
 	return Object.assign(async () => undefined, {
+		unstated: [],
 		guest: (request: GuestRequest) => (isLocal(request) ? principal : undefined),
 	});
 }

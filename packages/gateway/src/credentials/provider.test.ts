@@ -125,7 +125,7 @@ test('users of an OpenID Connect provider call operations with its access tokens
 });
 
 test('a provider without an audience is rejected at startup', () => {
-	assert.throws(() => jwt({ issuer: provider.url }), /needs your audience/);
+	assert.throws(() => jwt({ issuer: provider.url } as never), /needs your audience/);
 });
 
 test('a provider whose keys could be replaced in transit is rejected at startup', () => {

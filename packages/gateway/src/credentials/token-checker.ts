@@ -4,7 +4,7 @@ import { KeySet, type KeySetClock } from './key-set.ts';
 
 interface TokenRules {
 	readonly issuer: string;
-	readonly audience: string | undefined;
+	readonly audience: string;
 	readonly algorithms: string[];
 	readonly toleranceSeconds: number;
 	readonly keys: () => Promise<JSONWebKeySet>;
@@ -30,7 +30,7 @@ export function tokenChecker(
 		try {
 			const { payload } = await jwtVerify(token, keys.find, {
 				issuer,
-				...(audience === undefined ? {} : { audience }),
+				audience,
 				algorithms,
 				clockTolerance: toleranceSeconds,
 				currentDate: new Date(clock.wallMs()),

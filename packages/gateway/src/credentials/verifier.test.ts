@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { test } from 'node:test';
-import { bearerToken, credentials, type Verifier } from './verifier.ts';
+import { bearerToken, credentials, granting, type Verifier } from './verifier.ts';
 
 const operator = { subject: 'op', issuer: 'local', scopes: ['admin'] };
 const token = 'a-token-of-the-operator';
+const all = { tenants: 'all', scopes: 'all' } as const;
 const knows = bearerToken({ token, principal: operator });
 const knowsNobody: Verifier = async () => undefined;
 const broken: Verifier = async () => {
@@ -27,8 +28,14 @@ test('a guessable token is rejected, and so is a malformed digest', () => {
 });
 
 test('combined verifiers accept a token that one of them accepts, even if others fail', async () => {
-	assert.deepEqual(await credentials(knowsNobody, knows)(token), operator);
-	assert.deepEqual(await credentials(broken, knows)(token), operator);
-	assert.equal(await credentials(knowsNobody, knows)('another-token-altogether'), undefined);
-	await assert.rejects(credentials(broken, knows)('another-token-altogether'), /ECONNREFUSED/);
+	assert.deepEqual(await credentials(granting(all, knowsNobody), knows)(token), operator);
+	assert.deepEqual(await credentials(granting(all, broken), knows)(token), operator);
+	assert.equal(
+		await credentials(granting(all, knowsNobody), knows)('another-token-altogether'),
+		undefined,
+	);
+	await assert.rejects(
+		credentials(granting(all, broken), knows)('another-token-altogether'),
+		/ECONNREFUSED/,
+	);
 });

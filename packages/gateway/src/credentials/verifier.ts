@@ -2,6 +2,8 @@ import { hash, timingSafeEqual } from 'node:crypto';
 import type { TLSSocket } from 'node:tls';
 import type { Principal } from 'flotilla';
 import { FlotillaError } from 'flotilla';
+import { throwInvalidOptions } from '../rejections.ts';
+import { type Grants, restrictionOf, unstatedBy } from './grants.ts';
 
 /** The principal of a token, an API key or a certificate. */
 export interface Verified extends Principal {
@@ -33,6 +35,8 @@ export interface Verifier {
 	readonly certificate?: CertificateVerifier;
 	/** Returns the principal of a request without credentials; `undefined` if it stays a guest. Made by `loopback`. */
 	readonly guest?: (request: GuestRequest) => Verified | undefined;
+	/** Describes each of its issuers that has not stated its tenants and scopes. Without this member, it has stated neither. */
+	readonly unstated?: readonly string[];
 }
 
 /** A request without credentials. */
@@ -81,17 +85,49 @@ export function bearerToken(
 	const { principal } = options;
 	// A new buffer for each digest would cost more than the hash.
 	const given = Buffer.alloc(wanted.length);
-	return async (token) => {
+	const verify = async (token: string): Promise<Verified | undefined> => {
 		given.write(hash('sha256', token), 'hex');
 		return timingSafeEqual(given, wanted) ? principal : undefined;
 	};
+	return Object.assign(verify, { unstated: [] });
 }
 
 /**
- * Combines verifiers: asks one after another until one accepts the credential.
+ * States the tenants and scopes that a verifier of your own may grant, and holds it to them.
  *
+ * @throws {FlotillaError} `FLOTILLA_CONFIGURATION`: a member of `grants` is neither a list nor `'all'`.
  * @example
- * credentials(jwt({ issuer, keys }), apiKeys({ find: (digest) => keys.find({ digest }) }))
+ * granting({ tenants: ['globex'], scopes: ['user'] }, (token) => partner.verify(token))
+ */
+export function granting(grants: Required<Grants>, verify: Verifier): Verifier {
+	const restrict = restrictionOf('granting()', grants);
+	const restricted =
+		(find: (credential: string) => Promise<Verified | undefined>) => async (credential: string) =>
+			restrict(await find(credential));
+	const { expired, apiKey, certificate, guest } = verify;
+	const clientOf: CertificateVerifier['clientOf'] = (socket) => {
+		const client = certificate?.clientOf(socket);
+		return client && { principal: restrict(client.principal) };
+	};
+	return Object.assign(restricted(verify), {
+		...(expired && { expired: restricted(expired) }),
+		...(apiKey && { apiKey: restricted(apiKey) }),
+		...(certificate && { certificate: { ...certificate, clientOf } }),
+		...(guest && { guest: (request: GuestRequest) => restrict(guest(request)) }),
+		unstated: unstatedBy('granting()', grants),
+	});
+}
+
+/**
+ * Combines verifiers: asks one after another until one accepts the credential. Each must state its tenants and scopes,
+ * or one could act for the users of another. `bearerToken` and `clientCertificates` do so by their principals.
+ *
+ * @throws {FlotillaError} `FLOTILLA_CONFIGURATION`: one of several verifiers has not stated both.
+ * @example
+ * credentials(
+ * 	jwt({ issuer, audience, tenants: ['globex'], scopes: ['user'] }),
+ * 	apiKeys({ find: (digest) => keys.find({ digest }), tenants: 'all', scopes: ['stock'] }),
+ * )
  */
 export function credentials(...verifiers: readonly Verifier[]): Verifier {
 	const expired = verifiers.flatMap((verify) => verify.expired ?? []);
@@ -101,7 +137,17 @@ export function credentials(...verifiers: readonly Verifier[]): Verifier {
 	// With two authorities, one could sign the names of the other.
 	if (another !== undefined)
 		throw new TypeError('Only one authority can sign client certificates.');
+	const unstated = verifiers.flatMap(
+		(verify) =>
+			verify.unstated ?? 'a verifier of your own lacks granting({ tenants, scopes }, verifier)',
+	);
+	if (verifiers.length > 1 && unstated.length > 0) {
+		throwInvalidOptions(
+			`each of several issuers must state what it may grant, but ${unstated.join(', and ')}. Give each a list, or 'all'; an app without tenants writes \`tenants: []\``,
+		);
+	}
 	return Object.assign(firstOf(verifiers), {
+		unstated,
 		expired: firstOf(expired),
 		...(apiKey.length > 0 && { apiKey: firstOf(apiKey) }),
 		...(certificate && { certificate }),

@@ -3,7 +3,7 @@ import { generateKeyPairSync, sign, verify } from 'node:crypto';
 import { test } from 'node:test';
 import { signedToken } from './access-token.ts';
 
-const claims = { iss: 'shop', sub: 'u1', scope: 'user', iat: 1_000, exp: 2_000 };
+const claims = { iss: 'shop', aud: 'shop', sub: 'u1', scope: 'user', iat: 1_000, exp: 2_000 };
 
 test('a token has a header that names its key, the claims, and a signature of both', () => {
 	const { privateKey, publicKey } = generateKeyPairSync('ed25519');

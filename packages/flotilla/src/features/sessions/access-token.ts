@@ -3,6 +3,7 @@ import { base64url } from '../../context/base64url.ts';
 /** The claims of a token (RFC 7519). Times are in seconds since 1970. */
 export interface Claims {
 	readonly iss: string;
+	readonly aud: string;
 	readonly sub: string;
 	readonly tenant?: string;
 	/** The granted scopes, separated by spaces. */

@@ -73,6 +73,8 @@ export interface KeySet {
 export interface SessionOptions {
 	/** The `iss` of the tokens: the `issuer` that `jwt` of the gateway requires. */
 	readonly issuer: string;
+	/** The `aud` of the tokens: the `audience` that `jwt` requires. Default: the issuer. */
+	readonly audience?: string;
 }
 
 /** A JSON Web Key that verifies tokens (RFC 7517, RFC 8037). */

@@ -102,7 +102,7 @@ test('a session has signed tokens that name its user, and others when it is rene
 	await using desk = await openDesk();
 	const first = await desk.begin(ann);
 	const { iat, exp, kid, ...claims } = await desk.opened(first.token);
-	assert.deepEqual(claims, { iss: 'desk', sub: 'ann', scope: 'user editor' });
+	assert.deepEqual(claims, { iss: 'desk', aud: 'desk', sub: 'ann', scope: 'user editor' });
 	assert.equal(Number(exp) - Number(iat), 600);
 	desk.later(700_000);
 	const second = await desk.renew(first);

@@ -43,12 +43,17 @@ interface User {
  */
 export class StoredSessions implements Sessions {
 	readonly #issuer: string;
+	readonly #audience: string;
 	readonly #host: Pick<Host, 'clock' | 'crypto'>;
 	readonly #log: Logger;
 	readonly #limits: Limits;
 
-	constructor({ issuer }: SessionOptions, { host, log, limits }: StoredSessionsParts) {
+	constructor(
+		{ issuer, audience = issuer }: SessionOptions,
+		{ host, log, limits }: StoredSessionsParts,
+	) {
 		this.#issuer = issuer;
+		this.#audience = audience;
 		this.#host = host;
 		this.#log = log;
 		this.#limits = limits;
@@ -143,6 +148,7 @@ export class StoredSessions implements Sessions {
 		const exp = iat + Math.floor(this.#limits.accessTokenTtlMs / 1_000);
 		const claims = {
 			iss: this.#issuer,
+			aud: this.#audience,
 			sub: subject,
 			...(tenant !== '' && { tenant }),
 			scope,

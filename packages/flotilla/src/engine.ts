@@ -137,6 +137,7 @@ export { NodeDatabases } from './node/databases.ts';
 export { inEmptyContext } from './node/empty-context.ts';
 export { endOfTurn } from './node/end-of-turn.ts';
 export { printable, serviceOfRecord } from './node/log-line.ts';
+export { meshFetch } from './node/mesh-fetch.ts';
 export { type NodeHostOptions, nodeHost } from './node/node-host.ts';
 export { PasswordHasher } from './node/password-hash.ts';
 export { alternativeNames } from './node/peer-identity.ts';

@@ -5,6 +5,7 @@ import {
 	COLLECT,
 	CONSOLE,
 	hasConsole,
+	NO_ADMIN_TOKEN,
 	OPTIONAL_SECRETS,
 	operationsVariables,
 	throughGateway,
@@ -50,7 +51,7 @@ function registryName({ app }: Release): string {
 	return `${app}.generated-registry.json`;
 }
 
-function containerOf(release: Release) {
+function containerOf(release: Release, { isOperator = false } = {}) {
 	return {
 		image: release.image,
 		user: `${USER}:${USER}`,
@@ -59,14 +60,17 @@ function containerOf(release: Release) {
 		cap_drop: ['ALL'],
 		security_opt: ['no-new-privileges:true'],
 		env_file: [{ path: '.env', required: false }],
-		environment: Object.fromEntries(
-			secretsOf(release).map((name) => [name, `\${${name}:?set it in .env}`]),
-		),
+		environment: {
+			...Object.fromEntries(
+				secretsOf(release).map((name) => [name, `\${${name}:?set it in .env}`]),
+			),
+			...(!isOperator && NO_ADMIN_TOKEN),
+		},
 	};
 }
 
 function serviceOf(release: Release, group: ProcessGroup): object {
-	const container = containerOf(release);
+	const container = containerOf(release, { isOperator: group.hasGateway });
 	const run = commandOf(release, 'run').join(' ');
 	return {
 		...container,
@@ -75,7 +79,7 @@ function serviceOf(release: Release, group: ProcessGroup): object {
 		environment: {
 			...container.environment,
 			...variablesOf(release, group),
-			...operationsVariables(release),
+			...operationsVariables(release, group),
 		},
 		...(group.hasGateway && {
 			// Operators reach the whole app through the gateway's operations port, on this machine or through an SSH tunnel.
@@ -103,7 +107,7 @@ function serviceOf(release: Release, group: ProcessGroup): object {
 }
 
 function consoleOf(release: Release): object {
-	const { env_file: _, environment, ...container } = containerOf(release);
+	const { env_file: _, environment, ...container } = containerOf(release, { isOperator: true });
 	return {
 		...container,
 		command: COLLECT,

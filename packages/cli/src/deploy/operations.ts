@@ -1,5 +1,6 @@
 // The operations plane of a release in containers: the collector with its console, and the variables that connect it.
 
+import type { ProcessGroup } from '@flotilla/server/project';
 import { LAUNCHER } from '../build/layout.ts';
 import { hostOf, PORTS, portsFrom, type Release } from './release.ts';
 
@@ -14,6 +15,9 @@ export const CONSOLE = {
 } as const;
 
 export const ADMIN_TOKEN = 'FLOTILLA_ADMIN_TOKEN';
+
+/** Overrides the token in the secrets that all containers get. With it, a captured service could read the data of all. */
+export const NO_ADMIN_TOKEN: Variables = { [ADMIN_TOKEN]: '' };
 
 /** Beside the operator token, the console gets only these secrets of the app. */
 export const OPTIONAL_SECRETS = ['FLOTILLA_TELEMETRY_TOKEN', 'FLOTILLA_ALERT_WEBHOOK'] as const;
@@ -37,13 +41,14 @@ export function throughGateway(release: Release): Variables {
 	return { FLOTILLA_ADMIN_ADDRESS: gatewayPorts(release)[0] ?? '' };
 }
 
-/** Returns the variables by which operators see a process, and the whole app from its container. */
-export function operationsVariables(release: Release): Variables {
+/** Returns the variables by which operators see a process, and all gateways from one of them. */
+export function operationsVariables(release: Release, { hasGateway }: ProcessGroup): Variables {
 	const { image, storage, telemetry } = release;
 	return {
 		FLOTILLA_IMAGE: image,
 		// Members know each other.
-		...(storage !== 'replicated' && { FLOTILLA_ADMIN_GATEWAYS: gatewayPorts(release).join() }),
+		...(hasGateway &&
+			storage !== 'replicated' && { FLOTILLA_ADMIN_GATEWAYS: gatewayPorts(release).join() }),
 		...(telemetry === 'console' && {
 			FLOTILLA_TELEMETRY: `http://${hostOf(release, CONSOLE)}:${CONSOLE.port}`,
 		}),

@@ -1,4 +1,4 @@
-import { web } from '../client/web.ts';
+import { type Web, web } from '../client/web.ts';
 import { withCauses } from '../errors/error-text.ts';
 import { FlotillaError, isFlotillaError } from '../errors/flotilla-error.ts';
 import { type Tokens, tokensOf } from '../host/secrets.ts';
@@ -17,6 +17,8 @@ export interface AdminEndpoint {
 	readonly services?: readonly string[] | undefined;
 	/** Whether the process forwards requests to the rest of its app. Default: true. */
 	readonly forward?: boolean | undefined;
+	/** Replaces the global `fetch`. For a process in a mesh, pass `meshFetch(authorities)` of `flotilla/engine`. */
+	readonly fetch?: ((url: string, init: RequestInit) => Promise<Response>) | undefined;
 	/** For a `url` that stands for several processes: returns their current addresses. Each request uses the first that responds. */
 	readonly resolve?: (() => Promise<readonly string[]>) | undefined;
 }
@@ -58,7 +60,12 @@ export function httpRoute(endpoint: AdminEndpoint): NamedRoute {
 		let rejection: unknown;
 		for (const one of sendableTokens(token)) {
 			try {
-				const target = { url: `${url}/admin/${path}`, name, token: one };
+				const target = {
+					url: `${url}/admin/${path}`,
+					name,
+					token: one,
+					fetch: endpoint.fetch ?? web.fetch,
+				};
 				return await send(target, JSON.stringify(request), timeoutMs);
 			} catch (error) {
 				if (!WRONG_TOKEN_CODES.some((code) => isFlotillaError(error, code))) throw error;
@@ -98,7 +105,12 @@ function baseUrlOf(address: string): string {
 }
 
 async function send(
-	{ url, name, token }: Readonly<Record<'url' | 'name' | 'token', string>>,
+	{
+		url,
+		name,
+		token,
+		fetch: request,
+	}: Readonly<Record<'url' | 'name' | 'token', string>> & Pick<Web, 'fetch'>,
 	body: string,
 	timeoutMs: number,
 ): Promise<string> {
@@ -109,7 +121,7 @@ async function send(
 	let response: Response;
 	let text: string;
 	try {
-		response = await web.fetch(url, {
+		response = await request(url, {
 			method: 'POST',
 			headers: { authorization: `Bearer ${token}`, 'content-type': 'application/json' },
 			body,

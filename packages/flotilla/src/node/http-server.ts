@@ -1,6 +1,6 @@
 import type { IncomingMessage, Server } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
-import type { Address } from '../host/network.ts';
+import type { Address, TlsOptions } from '../host/network.ts';
 import { bind } from './bind.ts';
 import { nodeLimits } from './limits.ts';
 
@@ -10,6 +10,8 @@ export interface HttpRequest {
 	readonly route: string;
 	/** The `Authorization` header. */
 	readonly authorization: string | undefined;
+	/** Whether it is encrypted, or comes from the address at which it arrives, and so has crossed no network. */
+	readonly isConfidential: boolean;
 	/** The body as text; empty when there is none. */
 	readonly body: string;
 }
@@ -34,12 +36,14 @@ export interface HttpServer {
  *
  * @param reply Must not reject.
  * @param bodyLengthMax The most characters of a body, for a request whose body is still empty.
+ * @param tls Returns the certificate for clients that begin a handshake. Others are served in plain text.
  * @throws {FlotillaError} `FLOTILLA_ADDRESS_IN_USE` or `FLOTILLA_ADDRESS_UNAVAILABLE`.
  */
 export async function serveHttp(
 	at: Address,
 	reply: (request: HttpRequest) => Promise<HttpResponse>,
 	bodyLengthMax: (head: HttpRequest) => number,
+	tls?: () => TlsOptions,
 ): Promise<HttpServer> {
 	// An `import` would load Node's whole HTTP client, too.
 	const { createServer } = process.getBuiltinModule('node:http');
@@ -65,7 +69,13 @@ export async function serveHttp(
 			response.end(text);
 		},
 	);
-	boundConnections(server);
+	if (tls !== undefined) {
+		const accept = (await import('./optional-tls.ts')).optionalTls(tls);
+		const [serve] = server.listeners('connection');
+		server.removeAllListeners('connection');
+		server.on('connection', (socket) => accept(socket, (one) => serve?.call(server, one)));
+	}
+	const open = boundConnections(server);
 	await bind(server, at);
 	server.unref();
 	const { address, port } = server.address() as AddressInfo;
@@ -73,13 +83,13 @@ export async function serveHttp(
 		address: { host: address, port },
 		close: () => {
 			server.close();
-			server.closeAllConnections();
+			for (const socket of open) socket.destroy();
 		},
 	};
 }
 
 /** Closes the oldest connection beyond the limit: clients that hold many must not keep out a health check. */
-function boundConnections(server: Server): void {
+function boundConnections(server: Server): ReadonlySet<Socket> {
 	const open = new Set<Socket>();
 	server.on('connection', (socket) => {
 		open.add(socket);
@@ -89,6 +99,7 @@ function boundConnections(server: Server): void {
 		open.delete(oldest);
 		oldest.destroy();
 	});
+	return open;
 }
 
 const tooLarge: HttpResponse = {
@@ -115,11 +126,13 @@ function bodyOf(request: IncomingMessage, lengthMax: number): Promise<string | u
 	});
 }
 
-function requestOf({ method, url = '/', headers }: IncomingMessage, body: string): HttpRequest {
+function requestOf(request: IncomingMessage, body: string): HttpRequest {
+	const { method, url = '/', headers, socket } = request;
 	const [path] = url.split('?', 1);
 	return {
 		route: `${method === 'HEAD' ? 'GET' : method} ${path}`,
 		authorization: headers.authorization,
+		isConfidential: 'encrypted' in socket || socket.remoteAddress === socket.localAddress,
 		body,
 	};
 }

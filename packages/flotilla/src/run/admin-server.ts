@@ -39,7 +39,7 @@ export function loadAdminServer(parts: AdminParts): Promise<AdminServer> {
 		expected: namesOf(peers.instances === undefined ? services : app.services),
 		neighbours: async () => [
 			...(isSimulated ? [] : await neighbourRoutes(host.disk, app.name, place)),
-			...(await gatewayRoutes(parts.adminGateways, parts.token)),
+			...(await gatewayRoutes(parts.adminGateways, parts.token, peers.mesh)),
 			...absentMemberRoutes(parts.member, namesOf(services)),
 		],
 		loaders: [

@@ -1,7 +1,7 @@
 import { errorTable } from '../errors/error-table.ts';
 import { FlotillaError, isFlotillaError } from '../errors/flotilla-error.ts';
 import type { Host } from '../host/host.ts';
-import type { Address } from '../host/network.ts';
+import type { Address, TlsOptions } from '../host/network.ts';
 import { type Tokens, tokensOf } from '../host/secrets.ts';
 import { writeWhole } from '../host/whole-file.ts';
 import {
@@ -31,6 +31,8 @@ export interface OperationsPortParts {
 	readonly services: readonly string[];
 	/** The configured token of operators. */
 	readonly adminToken: Tokens | undefined;
+	/** Returns the certificate of this process in a mesh. The configured token then counts only on a confidential connection. */
+	readonly tls: (() => TlsOptions) | undefined;
 	/** Serves `POST /admin/PATH` for an authenticated operator. */
 	readonly admin: (path: string, body: string) => Promise<object>;
 }
@@ -63,6 +65,7 @@ export class OperationsPort {
 			(request) => respond(request, token, parts),
 			(head) =>
 				hasToken(head, token, parts) ? runLimits.adminBodyLength : runLimits.operationsBodyLength,
+			parts.tls,
 		);
 		const port = new OperationsPort(server, parts);
 		try {
@@ -115,11 +118,7 @@ async function respond(
 		return json(404, { message: `There is no route ${route}. The routes are: ${known}.` });
 	}
 	if (!hasToken(request, token, parts)) {
-		const message =
-			parts.adminToken === undefined
-				? `This process accepts only the token in its ${descriptionFile}, because it was started without FLOTILLA_ADMIN_TOKEN.`
-				: 'The operator token is missing or wrong.';
-		return failure(new FlotillaError('FLOTILLA_UNAUTHENTICATED', message));
+		return failure(new FlotillaError('FLOTILLA_UNAUTHENTICATED', reasonToReject(request, parts)));
 	}
 	try {
 		return json(200, await admin(route.slice(adminPrefix.length), body));
@@ -130,14 +129,26 @@ async function respond(
 	}
 }
 
+function reasonToReject(request: HttpRequest, parts: OperationsPortParts): string {
+	if (parts.adminToken === undefined) {
+		return `This process accepts only the token in its ${descriptionFile}, because it was started without FLOTILLA_ADMIN_TOKEN. Use the address of a gateway.`;
+	}
+	if (isExposed(request, parts)) {
+		return 'In a mesh, operators on other machines need TLS. Set FLOTILLA_MESH_AUTHORITIES to the file with its authorities, or use a tunnel. The network may have seen this token, so replace it.';
+	}
+	return 'The operator token is missing or wrong.';
+}
+
+function isExposed({ isConfidential }: HttpRequest, { tls }: OperationsPortParts): boolean {
+	return tls !== undefined && !isConfidential;
+}
+
 /** Compares digests in constant time, so that neither the content nor the length of a token leaks. */
-function hasToken(
-	{ authorization = '' }: HttpRequest,
-	token: string,
-	{ host: { crypto }, adminToken }: OperationsPortParts,
-): boolean {
-	const given = crypto.digest(authorization);
-	const matches = [token, ...tokensOf(adminToken)].map((one) =>
+function hasToken(request: HttpRequest, token: string, parts: OperationsPortParts): boolean {
+	const { crypto } = parts.host;
+	const given = crypto.digest(request.authorization ?? '');
+	const configured = isExposed(request, parts) ? [] : tokensOf(parts.adminToken);
+	const matches = [token, ...configured].map((one) =>
 		crypto.equal(given, crypto.digest(`Bearer ${one}`)),
 	);
 	return matches.includes(true);

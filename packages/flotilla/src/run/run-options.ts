@@ -81,6 +81,11 @@ export interface RunOptions {
 	 * them, so by default the operator API covers only those of this machine. Needs `adminToken`, which is sent there.
 	 */
 	readonly adminGateways?: () => Promise<readonly string[]>;
+	/**
+	 * Returns the current certificate and key with which the operations port also speaks TLS. It then accepts `adminToken`
+	 * from other machines only by TLS. A mesh sets this.
+	 */
+	readonly operationsTls?: () => TlsOptions;
 	/** Another host than the real one, for simulations. */
 	readonly host?: Host;
 	/** Sends spans, log lines and metrics to a collector: `openTelemetry({ url })`. By default they stay in memory. */
@@ -110,6 +115,7 @@ const runOptions: OptionNames<RunOptions> = {
 	operations: true,
 	adminToken: true,
 	adminGateways: true,
+	operationsTls: true,
 	limits: true,
 	host: true,
 	telemetry: true,

@@ -144,7 +144,8 @@ async function start(
 		if (goal === 'assembled') return fleet;
 		const { operations = { host: '127.0.0.1', port: 0 } } = options;
 		// Opened before the migrations, so that a long migration does not look like a dead process.
-		if (operations !== false && options.host === undefined) await fleet.openOperations(operations);
+		if (operations !== false && options.host === undefined)
+			await fleet.openOperations(operations, options.operationsTls);
 		if (member !== undefined) await member.join();
 		await migrating?.migrateAtStart(plans, { host, limits, telemetry });
 		await storage.record(directory);

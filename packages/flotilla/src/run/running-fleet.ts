@@ -194,7 +194,7 @@ export class RunningFleet implements Fleet {
 	}
 
 	/** Opens the operations port; the process is not ready yet. */
-	async openOperations(at: Address): Promise<void> {
+	async openOperations(at: Address, tls: OperationsPortParts['tls']): Promise<void> {
 		const { host, telemetry } = this;
 		this.#operations = await OperationsPort.open(at, {
 			host,
@@ -202,6 +202,7 @@ export class RunningFleet implements Fleet {
 			directory: this.#directory.path,
 			health: () => this.health({ cached: true }),
 			...this.#described,
+			tls,
 			admin: async (path, body) => (await this.#adminServer()).http(path, body),
 		});
 		telemetry.resource['flotilla.operations.url'] = this.#operations.url;

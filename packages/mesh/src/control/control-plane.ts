@@ -73,6 +73,7 @@ export async function serveMesh(
 			dataDir,
 			logLevel: logLevel === 'info' ? 'warn' : logLevel,
 			...(operations !== undefined && { operations }),
+			operationsTls: () => store.tls.current,
 			...(adminToken !== undefined && { adminToken }),
 		}),
 	);

@@ -64,7 +64,11 @@ export async function runInMesh(app: App, { mesh, ...options }: MeshRunOptions):
 	const fleet = opened.use(
 		await run(
 			{ ...app, features: [...app.features, feature({ name: 'mesh', create })] },
-			{ ...options, transport: { ...transport, registry, mesh: plane } },
+			{
+				...options,
+				operationsTls: () => plane.tls,
+				transport: { ...transport, registry, mesh: plane },
+			},
 		),
 	);
 	const { address } = fleet;

@@ -10,6 +10,7 @@ import {
 	ProcessesAdmin,
 	type ProcessStatus,
 } from 'flotilla/admin';
+import { meshFetch, readTextFile } from 'flotilla/engine';
 import { followSecret } from '../config/follow-secret.ts';
 import { upwards } from '../project/project.ts';
 import { directoriesIn, isOwnProcess, readOwn } from '../serve/running-description.ts';
@@ -60,11 +61,20 @@ function addressOf({ address, data }: TargetArguments): string | undefined {
 
 /** @throws {UsageError} `FLOTILLA_ADMIN_TOKEN` is not set. */
 export function remoteEndpoint(url: string): AdminEndpoint {
-	const token = process.env.FLOTILLA_ADMIN_TOKEN;
-	if (token) {
-		return { url, token: followSecret('FLOTILLA_ADMIN_TOKEN', token), resolve: () => lookUp(url) };
+	const { FLOTILLA_ADMIN_TOKEN: token, FLOTILLA_MESH_AUTHORITIES: authorities } = process.env;
+	if (!token) {
+		throw new UsageError(
+			'An address needs the operator token of the app. Set FLOTILLA_ADMIN_TOKEN.',
+		);
 	}
-	throw new UsageError('An address needs the operator token of the app. Set FLOTILLA_ADMIN_TOKEN.');
+	// An https: URL leads to a proxy with its own certificate. The file changes with each rotation.
+	const isInMesh = authorities && !url.startsWith('https:');
+	return {
+		url,
+		token: followSecret('FLOTILLA_ADMIN_TOKEN', token),
+		resolve: () => lookUp(url),
+		...(isInMesh && { fetch: meshFetch(() => readTextFile(authorities)) }),
+	};
 }
 
 /** Connects to exactly these processes, which forward nothing. */

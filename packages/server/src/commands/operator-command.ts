@@ -6,7 +6,7 @@ type Action = (...given: never[]) => Promise<void>;
 export function addressOption(): Option {
 	return new Option(
 		'--address <ADDRESS>',
-		'the operations port of any process of the app, as HOST:PORT or URL (default: FLOTILLA_ADMIN_ADDRESS); needs FLOTILLA_ADMIN_TOKEN',
+		'the operations port of a gateway of the app, as HOST:PORT or URL (default: FLOTILLA_ADMIN_ADDRESS); needs FLOTILLA_ADMIN_TOKEN',
 	).conflicts('data');
 }
 

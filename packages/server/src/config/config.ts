@@ -104,7 +104,7 @@ export interface Config {
 	readonly processes?: Readonly<Record<string, ProcessConfig>> | undefined;
 	/** Where this process serves `/metrics`, health checks and the operator API. Default: a free port of 127.0.0.1. Variable: `FLOTILLA_OPERATIONS`. */
 	readonly operations?: string | Address | false | undefined;
-	/** The secret with which operators on other machines call the operator API. `NEW,OLD` accepts both. Variable: `FLOTILLA_ADMIN_TOKEN`. */
+	/** The secret with which operators on other machines call the operator API. Give it only to gateways. `NEW,OLD` accepts both. An empty string withholds it and `adminGateways` from this process. Variable: `FLOTILLA_ADMIN_TOKEN`. */
 	readonly adminToken?: string | undefined;
 	/** The operations ports of the gateways, so that operators see them from every machine. A host name stands for all its addresses. Needs `adminToken`. Variable: `FLOTILLA_ADMIN_GATEWAYS`. */
 	readonly adminGateways?: readonly string[] | NonNullable<RunOptions['adminGateways']> | undefined;
@@ -154,7 +154,7 @@ export interface MeshConfig {
 	readonly url?: string | undefined;
 	/** The join token for the first start in the mesh. Variable: `FLOTILLA_JOIN_TOKEN`. */
 	readonly token?: string | undefined;
-	/** The authorities of the mesh, for a pod that joins with its service account. Variable: `FLOTILLA_MESH_AUTHORITIES`. */
+	/** The authorities of the mesh, for a pod that joins with its service account. Commands and the console verify operations ports with them. Variable: `FLOTILLA_MESH_AUTHORITIES`. */
 	readonly authorities?: string | undefined;
 	/** The port for gRPC inside the mesh, at the host of `transport.listen`. Default: a free one. Must be an integer from 0 to 65535. Variable: `FLOTILLA_MESH_PORT`. */
 	readonly grpcPort?: number | undefined;

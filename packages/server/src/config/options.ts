@@ -387,7 +387,8 @@ const mesh: Options = {
 	},
 	authorities: {
 		type: pemFile,
-		description: 'The authorities of the mesh, for a pod that joins with its service account.',
+		description:
+			'The authorities of the mesh, for a pod that joins with its service account. Commands and the console verify operations ports with them.',
 		variable: 'FLOTILLA_MESH_AUTHORITIES',
 	},
 	grpcPort: {
@@ -504,9 +505,9 @@ const operations: Options = {
 		flag: '--operations <HOST:PORT>',
 	},
 	adminToken: {
-		type: secret,
+		type: { ...secret, accepts: (value) => value === '' || secret.accepts(value) },
 		description:
-			'The secret with which operators on other machines call the operator API. `NEW,OLD` accepts both.',
+			'The secret with which operators on other machines call the operator API. Give it only to gateways. `NEW,OLD` accepts both. An empty string withholds it and `adminGateways` from this process.',
 		variable: 'FLOTILLA_ADMIN_TOKEN',
 	},
 	adminGateways: {

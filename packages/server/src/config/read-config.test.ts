@@ -36,8 +36,11 @@ function configFile(text: string): Disposable & { readonly file: string; readonl
 }
 
 test('every option of run() and gateway() is a key of the configuration, with the same type', () => {
-	// Compiles only if that holds. `host` of run() is the simulator's; serve() binds the listener and hashes the code itself.
-	type Wanted = Omit<RunOptions, 'host' | 'limits' | 'transport' | 'codeVersion'> &
+	// Compiles only if that holds. `host` of run() is the simulator's; serve() binds the listener, hashes the code and joins the mesh itself.
+	type Wanted = Omit<
+		RunOptions,
+		'host' | 'limits' | 'transport' | 'codeVersion' | 'operationsTls'
+	> &
 		Omit<GatewayOptions, 'listener' | 'limits' | 'tls'>;
 	const keys = (key: keyof Wanted): keyof Config => key;
 	const values = (options: Wanted): Config => options;

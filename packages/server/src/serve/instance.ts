@@ -111,7 +111,7 @@ async function runServices({ app, settings }: Launch, given: RunOptions): Promis
 		...given,
 		...defined({ serve, logLevel, broker, lockStore, policies, middleware, rerunTransactions }),
 		...defined({
-			adminToken,
+			adminToken: adminToken || undefined,
 			adminGateways: adminGatewaysOf(settings),
 			lanes: settings.lanes,
 			settings: settings.settings,
@@ -134,7 +134,8 @@ async function runServices({ app, settings }: Launch, given: RunOptions): Promis
 	return runInMesh(app, { ...options, mesh: { ...mesh, url: mesh.url, lock } });
 }
 
-function adminGatewaysOf({ adminGateways }: Settings): RunOptions['adminGateways'] {
+function adminGatewaysOf({ adminGateways, adminToken }: Settings): RunOptions['adminGateways'] {
+	if (adminToken === '') return undefined;
 	if (typeof adminGateways !== 'object') return adminGateways;
 	return async () => (await import('../admin/look-up.ts')).lookUpEach(adminGateways);
 }

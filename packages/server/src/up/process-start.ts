@@ -60,5 +60,10 @@ export async function variablesOf(
 ): Promise<NodeJS.ProcessEnv> {
 	const { hasGateway, services } = planned.group;
 	const joining = await joinVariables(sponsor, hasGateway ? ['gateway', ...services] : services);
-	return { ...shiftedPorts(settings, instancesBefore(planned, plan)).environment, ...joining };
+	return {
+		...shiftedPorts(settings, instancesBefore(planned, plan)).environment,
+		...joining,
+		// It overrides the configuration too. The processes of one machine reach each other without the token.
+		...(!hasGateway && { FLOTILLA_ADMIN_TOKEN: '' }),
+	};
 }

@@ -1,6 +1,7 @@
 import { ADMIN_TOKEN, COLLECT, CONSOLE, OPTIONAL_SECRETS, throughGateway } from '../operations.ts';
 import type { Release } from '../release.ts';
 import type { Cluster, Owner } from './cluster.ts';
+import { trustOf } from './mesh-join.ts';
 import { singlePodObjects } from './single-pod.ts';
 import { containerOf, mounted, POD, probesOf, scratch } from './workload.ts';
 
@@ -19,19 +20,21 @@ function podOf({ release, cluster: { consoleTls } }: Owner): object {
 		name: key,
 		valueFrom: { secretKeyRef: { name: release.app, key, optional: key !== ADMIN_TOKEN } },
 	}));
-	const variables = Object.entries(throughGateway(release));
+	const trust = trustOf(release);
+	const volumes = [...tls, ...trust.volumes];
+	const variables = Object.entries({ ...throughGateway(release), ...trust.variables });
 	const container = {
 		...common,
 		command: [...COLLECT, ...(consoleTls ? TLS_ARGUMENTS : [])],
 		env: [...secrets, ...variables.map(([name, value]) => ({ name, value }))],
 		ports: [{ name: 'operations', containerPort: CONSOLE.port }],
 		...probesOf(consoleTls ? 'HTTPS' : undefined),
-		volumeMounts: ['tmp', 'data', ...tls.map(({ name }) => name)].map(mounted),
+		volumeMounts: ['tmp', 'data', ...volumes.map(({ name }) => name)].map(mounted),
 	};
 	return {
 		...POD,
 		terminationGracePeriodSeconds: release.stopSeconds,
 		containers: [container],
-		volumes: [scratch('tmp'), ...tls],
+		volumes: [scratch('tmp'), ...volumes],
 	};
 }

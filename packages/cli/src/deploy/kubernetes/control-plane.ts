@@ -75,7 +75,7 @@ function serveCommand({ release, cluster }: Owner): readonly string[] {
 		'--data=/data/mesh',
 		`--listen=0.0.0.0:${CONTROL_PLANE.port}`,
 		`--operations=0.0.0.0:${PORTS.operations}`,
-		// Every pod has that token, and could ask for the certificate of any service with it.
+		// Gateways have that token, and could ask for the certificate of any service with it.
 		'--no-admin-token',
 		`--kubernetes=${cluster.namespace}`,
 		`--config-map=${hostOf(release, CONTROL_PLANE)}`,

@@ -5,7 +5,8 @@ import { readConfig } from '@flotilla/server';
 import { HTTPRoute } from '@kubernetes-models/gateway-api/gateway.networking.k8s.io/v1/HTTPRoute';
 import { ScaledObject } from '@kubernetes-models/keda/keda.sh/v1alpha1/ScaledObject';
 import type { IContainer } from 'kubernetes-models/v1/Container';
-import { parseAllDocuments } from 'yaml';
+import { parse, parseAllDocuments } from 'yaml';
+import { composeFiles } from '../compose.ts';
 import type { Release } from '../release.ts';
 import { APART, releaseOn } from '../testing-release.ts';
 import { kubernetesFiles } from './manifests.ts';
@@ -165,7 +166,7 @@ test('pods and console find each other by Services, unless telemetry is configur
 		return found?.spec.selector['app.kubernetes.io/name'];
 	};
 	assert.equal(targetOf(scaled, 'shop-orders', 'FLOTILLA_TELEMETRY'), 'console');
-	assert.equal(targetOf(scaled, 'shop-orders', 'FLOTILLA_ADMIN_GATEWAYS'), 'gateway');
+	assert.equal(targetOf(scaled, 'shop-gateway', 'FLOTILLA_ADMIN_GATEWAYS'), 'gateway');
 	assert.equal(targetOf(scaled, 'shop-console', 'FLOTILLA_ADMIN_ADDRESS'), 'gateway');
 	assert.equal(targetOf(releaseOn('replicated'), 'shop-console', 'FLOTILLA_ADMIN_ADDRESS'), 'app');
 	const configured = { ...scaled, telemetry: 'configured' } as const;
@@ -189,4 +190,34 @@ test('a pod joins with an account, a token and authorities that the control plan
 		{ name: 'FLOTILLA_MESH', value: 'https://shop-mesh:7401' },
 	]);
 	assert.doesNotMatch(JSON.stringify(objects), /FLOTILLA_FLEET_TOKEN|FLOTILLA_REGISTRY/);
+});
+
+test('only gateways and the console get the operator token, although all read the same secrets', () => {
+	for (const release of [inMesh, scaled, releaseOn('sqlite', APART)]) {
+		const holders = objectsOf(release)
+			.filter(({ spec }) => spec?.template)
+			.filter(({ spec }) => {
+				const { env = [] }: IContainer = spec.template.spec.containers[0];
+				return env.findLast(({ name }) => name === 'FLOTILLA_ADMIN_TOKEN')?.value !== '';
+			})
+			.map(({ metadata }) => metadata.name);
+		assert.deepEqual(holders.toSorted(), ['shop-console', 'shop-gateway']);
+	}
+	const { services } = parse(composeFiles(scaled)['compose.yaml'] ?? '');
+	const holders = Object.keys(services).filter(
+		(name) => services[name].environment.FLOTILLA_ADMIN_TOKEN !== '',
+	);
+	assert.deepEqual(holders.toSorted(), ['shop-console', 'shop-gateway']);
+});
+
+test('in a mesh the console has its authorities, and no token with which it could join', () => {
+	const pod = objectsOf(inMesh).find(
+		({ metadata, spec }) => metadata.name === 'shop-console' && spec?.template,
+	).spec.template.spec;
+	const { env = [], volumeMounts = [] }: IContainer = pod.containers[0];
+	const file = env.find(({ name }) => name === 'FLOTILLA_MESH_AUTHORITIES')?.value;
+	const { configMap } = pod.volumes.find(({ name }: { name: string }) => name === 'mesh');
+	const mount = volumeMounts.find(({ name }) => name === 'mesh');
+	assert.equal(file, `${mount?.mountPath}/${configMap.items[0].path}`);
+	assert.doesNotMatch(JSON.stringify(pod), /serviceAccountToken/);
 });

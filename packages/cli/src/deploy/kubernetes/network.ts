@@ -60,7 +60,7 @@ function policyOf(placed: Placed): object {
 				...(group.services.length > 0 ? [rule(peerPorts(placed), peersOf(placed))] : []),
 				rule(portsFrom(PORTS.operations, group), [
 					{ namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': monitoring } } },
-					// The console and the other pods send the requests of operators there.
+					// The console and the other gateways send the requests of operators there.
 					...(group.hasGateway ? [app] : []),
 				]),
 			],

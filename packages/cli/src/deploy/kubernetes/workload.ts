@@ -1,5 +1,5 @@
 import { posix } from 'node:path';
-import { operationsVariables, throughGateway } from '../operations.ts';
+import { ADMIN_TOKEN, operationsVariables } from '../operations.ts';
 import {
 	commandOf,
 	hostOf,
@@ -140,9 +140,7 @@ function processOf(placed: Placed): object {
 	const container = containerOf(release, group);
 	const variables = Object.entries({
 		...variablesOf(release, group),
-		...operationsVariables(release),
-		// The rules of a mesh keep other pods from reaching all processes.
-		...(placed.cluster.mesh && !group.hasGateway && throughGateway(release)),
+		...operationsVariables(release, group),
 		// A Service does not move kept connections, so their clients learn of the end only from a response.
 		...(group.hasGateway && { FLOTILLA_LIMITS_IDLE_LINGER_MS: `${release.idleLingerMs}` }),
 		...addressesOf(placed),
@@ -205,7 +203,10 @@ export function containerOf(
 		cpus,
 		requestedCores,
 		memoryMiB,
-	}: Pick<Placed['group'], 'cpus' | 'requestedCores' | 'memoryMiB'>,
+		hasGateway = false,
+	}: Pick<Placed['group'], 'cpus' | 'requestedCores' | 'memoryMiB'> & {
+		readonly hasGateway?: boolean;
+	},
 ): Record<'env' | 'envFrom', readonly object[]> & Record<string, unknown> {
 	const memory = `${memoryMiB}Mi`;
 	return {
@@ -213,10 +214,12 @@ export function containerOf(
 		image: release.image,
 		// The secret may have settings of services, too. Without the named keys, no container starts.
 		envFrom: [{ secretRef: { name: release.app } }],
-		env: secretsOf(release).map((key) => ({
-			name: key,
-			valueFrom: { secretKeyRef: { name: release.app, key } },
-		})),
+		env: secretsOf(release).map((key) =>
+			// It overrides `envFrom`. With the token, a captured service could read the data of all.
+			key === ADMIN_TOKEN && !hasGateway
+				? { name: key, value: '' }
+				: { name: key, valueFrom: { secretKeyRef: { name: release.app, key } } },
+		),
 		// Node collects garbage in further threads, so a limit of `cpus` would throttle the event loops.
 		resources: {
 			requests: { cpu: millicores(requestedCores), memory },

@@ -30,12 +30,14 @@ const Door = contract('door', {
 	version: 1,
 	queries: {
 		knock: { output: Caller, http: 'GET /knock', auth: 'public' },
+		read: { output: z.object({ text: z.string() }), http: 'GET /read', auth: 'public' },
 		enter: { output: Caller, http: 'GET /enter', auth: 'stock' },
 	},
 });
 const door = service(Door, () => ({
 	queries: {
 		knock: (_, { principal }) => ({ subject: principal?.subject ?? 'nobody' }),
+		read: () => ({ text: 'a'.repeat(2_000) }),
 		enter: (_, { principal }) => ({
 			subject: principal?.subject ?? 'nobody',
 			tenant: principal?.tenant,
@@ -139,6 +141,28 @@ test('a renewed certificate counts without a restart, and half of one does not',
 	await door.logged('the gateway uses a renewed certificate');
 	assert.equal(await shownNames(door), 'DNS:localhost, DNS:renewed.example');
 	assert.equal((await ask(door, '/v1/knock')).status, 200);
+});
+
+test('a response is not compressed if another site may have sent its request with a certificate', async () => {
+	await using door = await openGateway((authority) =>
+		credentials(clientCertificates({ authority, scopes: { 'spiffe://shop/warehouse': [] } })),
+	);
+	for (const [site, coding] of [
+		[{}, 'gzip'],
+		[{ 'sec-fetch-site': 'same-origin' }, 'gzip'],
+		[{ 'sec-fetch-site': 'cross-site' }, undefined],
+	] as const) {
+		const sent = request(`${door.gateway.url.replace('127.0.0.1', 'localhost')}/v1/read`, {
+			headers: { ...site, 'accept-encoding': 'gzip' },
+			agent: false,
+			ca: servers.authority,
+			cert: warehouse.certificate,
+			key: warehouse.privateKey,
+		}).end();
+		const [response] = await once(sent, 'response');
+		await response.toArray();
+		assert.deepEqual([response.statusCode, response.headers['content-encoding']], [200, coding]);
+	}
 });
 
 test('a certificate of a known client is a credential, and no other is', async () => {

@@ -23,9 +23,12 @@ export async function addGatewayRoutes(
 	allowed: AllowedMethods,
 	parts: HandlerParts & { readonly routes: readonly GatewayRoute[] },
 ): Promise<void> {
+	const proxies = parts.routes.filter((route) => route.type === 'proxy');
 	for (const route of parts.routes) {
 		const isProxy = route.type === 'proxy';
-		const handler = isProxy ? await loadProxy(route, parts) : new CustomRouteHandler(route, parts);
+		const handler = isProxy
+			? await loadProxy(route, proxies, parts)
+			: new CustomRouteHandler(route, parts);
 		const path = isProxy ? route.address : route.path;
 		const methods = isProxy ? proxiedMethods : [route.method];
 		table.add(methods, path, async (context, fields) => {
@@ -43,7 +46,11 @@ export async function addGatewayRoutes(
 }
 
 /** Loads the proxy only where a route needs it: undici alone has over 100 modules. */
-async function loadProxy(route: ProxyRoute, parts: HandlerParts): Promise<{ serve: Serve }> {
+async function loadProxy(
+	route: ProxyRoute,
+	proxies: readonly ProxyRoute[],
+	parts: HandlerParts,
+): Promise<{ serve: Serve }> {
 	const { ProxyHandler } = await import('./proxy/proxy-handler.ts');
-	return new ProxyHandler(route, { ...parts, forwarder: await parts.loadForwarder() });
+	return new ProxyHandler(route, { ...parts, proxies, forwarder: await parts.loadForwarder() });
 }

@@ -1,4 +1,5 @@
 import type { ServerResponse } from 'node:http';
+import type { TLSSocket } from 'node:tls';
 import { type Client, nodeHttp } from '@flotilla/http';
 import { type Effect, FlotillaError, isFlotillaError, type Principal } from 'flotilla';
 import {
@@ -151,11 +152,16 @@ export class RequestContext<
 		return clientOf(this.#address, this.payer);
 	}
 
-	/** Whether the page of another origin may have made a browser send the request with its cookies. */
+	/** Whether the page of another origin may have made a browser send the request with its cookies or its certificate. */
 	get mayBeForged(): boolean {
 		const { request } = this;
 		const trusted = this.#crossOrigin?.allowsCredentials ? this.#crossOrigin : undefined;
-		return request.headers.cookie !== undefined && !isFromOwnPage(request, trusted);
+		// Over TLS every browser sends this header, and other clients cannot be made to send a request.
+		const hasCertificate =
+			request.headers['sec-fetch-site'] !== undefined &&
+			(request.socket as Partial<TLSSocket> | undefined)?.authorized === true;
+		const hasCredentials = hasCertificate || request.headers.cookie !== undefined;
+		return hasCredentials && !isFromOwnPage(request, trusted);
 	}
 
 	/** The request as the pipeline takes it, with what its protocol adds. */

@@ -1,12 +1,11 @@
 import type { ProcessGroup } from '@flotilla/server/project';
 import { type Files, yamlOf } from './files.ts';
 import {
-	ADMIN_TOKEN,
 	COLLECT,
 	CONSOLE,
+	consoleSecrets,
 	hasConsole,
 	NO_ADMIN_TOKEN,
-	OPTIONAL_SECRETS,
 	operationsVariables,
 	throughGateway,
 } from './operations.ts';
@@ -51,6 +50,10 @@ function registryName({ app }: Release): string {
 	return `${app}.generated-registry.json`;
 }
 
+function fromEnvFile(name: string, isNeeded: boolean): string {
+	return `\${${name}:${isNeeded ? '?set it in .env' : '-'}}`;
+}
+
 function containerOf(release: Release, { isOperator = false } = {}) {
 	return {
 		image: release.image,
@@ -61,9 +64,7 @@ function containerOf(release: Release, { isOperator = false } = {}) {
 		security_opt: ['no-new-privileges:true'],
 		env_file: [{ path: '.env', required: false }],
 		environment: {
-			...Object.fromEntries(
-				secretsOf(release).map((name) => [name, `\${${name}:?set it in .env}`]),
-			),
+			...Object.fromEntries(secretsOf(release).map((name) => [name, fromEnvFile(name, true)])),
 			...(!isOperator && NO_ADMIN_TOKEN),
 		},
 	};
@@ -107,13 +108,13 @@ function serviceOf(release: Release, group: ProcessGroup): object {
 }
 
 function consoleOf(release: Release): object {
-	const { env_file: _, environment, ...container } = containerOf(release, { isOperator: true });
+	const { env_file: _, ...container } = containerOf(release);
+	const secrets = Object.entries(consoleSecrets(release));
 	return {
 		...container,
 		command: COLLECT,
 		environment: {
-			[ADMIN_TOKEN]: environment[ADMIN_TOKEN],
-			...Object.fromEntries(OPTIONAL_SECRETS.map((name) => [name, `\${${name}:-}`])),
+			...Object.fromEntries(secrets.map(([name, isNeeded]) => [name, fromEnvFile(name, isNeeded)])),
 			...throughGateway(release),
 		},
 		ports: [`127.0.0.1:\${CONSOLE_PORT:-${CONSOLE.port}}:${CONSOLE.port}`],

@@ -94,9 +94,6 @@ export async function deploy(
 	const files = syncFiles(await makers[target](release), { out, target, app: release.app, check });
 	printRows(files, json, () => table(files.map(({ path: file, state }) => [state, file])));
 	if (release.storage === 'postgres') await warnOfConnectionTotal(opened, release.groups);
-	if (opened.settings.alertWebhook && release.telemetry === 'console' && target !== 'systemd') {
-		warn('The collector does not read `alertWebhook`. Add FLOTILLA_ALERT_WEBHOOK to the secrets.');
-	}
 	if (files.some(({ state }) => state === 'yours')) {
 		console.error(
 			"Files marked 'yours' were neither changed nor checked. Delete one to get the generated version.",

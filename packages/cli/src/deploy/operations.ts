@@ -19,8 +19,15 @@ export const ADMIN_TOKEN = 'FLOTILLA_ADMIN_TOKEN';
 /** Overrides the token in the secrets that all containers get. With it, a captured service could read the data of all. */
 export const NO_ADMIN_TOKEN: Variables = { [ADMIN_TOKEN]: '' };
 
-/** Beside the operator token, the console gets only these secrets of the app. */
-export const OPTIONAL_SECRETS = ['FLOTILLA_TELEMETRY_TOKEN', 'FLOTILLA_ALERT_WEBHOOK'] as const;
+/** Returns the secrets of the app that the console gets, and whether it needs each one to start. */
+export function consoleSecrets({ hasAlertWebhook }: Release): Readonly<Record<string, boolean>> {
+	return {
+		[ADMIN_TOKEN]: true,
+		FLOTILLA_TELEMETRY_TOKEN: false,
+		// It reads no configuration, so alerts would otherwise reach nobody.
+		FLOTILLA_ALERT_WEBHOOK: hasAlertWebhook,
+	};
+}
 
 export const COLLECT: readonly string[] = [
 	'node',

@@ -26,6 +26,8 @@ export interface Release {
 	readonly groups: readonly ProcessGroup[];
 	/** Where the processes send telemetry. With `off`, there is no console either. */
 	readonly telemetry: 'console' | 'configured' | 'off';
+	/** Whether the configuration names a receiver of alerts. Its URL is a secret. */
+	readonly hasAlertWebhook: boolean;
 	/** The arguments by which a command finds the app, if it is not the usual one. They need no quotes. */
 	readonly arguments: readonly string[];
 	/** The setting `mesh.policy`. */
@@ -100,6 +102,7 @@ export function releaseOf(
 		storage,
 		hasOwnDatabases: typeof databases === 'object' || typeof databases === 'function',
 		telemetry: telemetryOf(settings),
+		hasAlertWebhook: settings.alertWebhook !== undefined,
 		groups,
 		mesh: mesh?.policy,
 		elsewhere: Object.fromEntries(elsewhere),

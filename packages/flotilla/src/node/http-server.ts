@@ -8,6 +8,8 @@ import { nodeLimits } from './limits.ts';
 export interface HttpRequest {
 	/** The method and the path without its query, such as `GET /metrics`. */
 	readonly route: string;
+	/** The `Host` header; empty when there is none. */
+	readonly host: string;
 	/** The `Authorization` header. */
 	readonly authorization: string | undefined;
 	/** Whether it is encrypted, or comes from the address at which it arrives, and so has crossed no network. */
@@ -131,6 +133,7 @@ function requestOf(request: IncomingMessage, body: string): HttpRequest {
 	const [path] = url.split('?', 1);
 	return {
 		route: `${method === 'HEAD' ? 'GET' : method} ${path}`,
+		host: headers.host ?? '',
 		authorization: headers.authorization,
 		isConfidential: 'encrypted' in socket || socket.remoteAddress === socket.localAddress,
 		body,

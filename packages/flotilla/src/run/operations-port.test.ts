@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { mkdtemp, readdir, readFile, rm, stat } from 'node:fs/promises';
+import { get } from 'node:http';
 import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -41,6 +42,21 @@ test('a process without a gateway serves its health and metrics to operators', a
 	const unknown = await worker.ask('/metric');
 	assert.equal(unknown.status, 404);
 	assert.match(await unknown.text(), /GET \/metrics/);
+});
+
+test('a port on the loopback address shows nothing under the domain of a page', async () => {
+	await using worker = await open();
+	const statusOf = async (route: string, host: string): Promise<number | undefined> => {
+		const sent = get(`${worker.fleet.operationsUrl}${route}`, { headers: { host }, agent: false });
+		const [response] = await once(sent, 'response');
+		return response.resume().statusCode;
+	};
+	for (const route of ['/metrics', '/health/ready']) {
+		for (const host of ['page.example:9090', 'localhost.page.example', '127.0.0.1.page.example'])
+			assert.equal(await statusOf(route, host), 403, host);
+	}
+	for (const host of ['localhost:9190', '127.0.0.1', '[::1]:9090'])
+		assert.equal(await statusOf('/metrics', host), 200, host);
 });
 
 test('readiness probes reuse a recent check, and a direct question does not', async (t) => {

@@ -13,6 +13,7 @@ import {
 import { thisProcess } from '../node/process.ts';
 import type { Telemetry } from '../telemetry/telemetry.ts';
 import { encodeError } from '../transport/error-body.ts';
+import { isLoopback } from '../transport/trust.ts';
 import type { Health } from './fleet.ts';
 import { runLimits } from './limits.ts';
 
@@ -62,7 +63,7 @@ export class OperationsPort {
 		const token = Buffer.from(crypto.randomBytes(32)).toString('base64url');
 		const server = await serveHttp(
 			at,
-			(request) => respond(request, token, parts),
+			async (request) => rejectionOfName(request, at) ?? respond(request, token, parts),
 			(head) =>
 				hasToken(head, token, parts) ? runLimits.adminBodyLength : runLimits.operationsBodyLength,
 			parts.tls,
@@ -90,6 +91,18 @@ export class OperationsPort {
 		this.#server.close();
 		await this.#parts.host.disk.remove(`${this.#parts.directory}/${descriptionFile}`);
 	}
+}
+
+/**
+ * A page can point its own domain at the loopback address, and read what needs no token (DNS rebinding). Its browser then
+ * sends that domain.
+ */
+function rejectionOfName({ route, host }: HttpRequest, at: Address): HttpResponse | undefined {
+	if (!isLoopback(at) || route.startsWith(adminPrefix)) return undefined;
+	if (/^(?:localhost|[\d.]*|\[[\da-f:.]+\])(?::\d+)?$/i.test(host)) return undefined;
+	const message =
+		'This port listens on the loopback address. Call it as localhost, or by that address.';
+	return failure(new FlotillaError('FLOTILLA_FORBIDDEN', message));
 }
 
 async function respond(

@@ -10,12 +10,15 @@ import type { ProxyRoute } from '../proxy-route.ts';
 import type { RequestContext } from '../request-context.ts';
 import { responseHeaders } from '../response-headers.ts';
 import { otherCookies, requestHeaders } from './forwarded-headers.ts';
+import { innerRoutesCheck } from './inner-routes.ts';
 import { nextCdnLoop } from './loops.ts';
 import { Mirror } from './mirror.ts';
 import { TargetTurns } from './target-turns.ts';
 
 interface ProxyParts extends HandlerParts {
 	readonly forwarder: Forwarder;
+	/** All proxy routes of the gateway. */
+	readonly proxies: readonly ProxyRoute[];
 }
 
 /** Forwards the requests of one route to an external service. */
@@ -25,6 +28,7 @@ export class ProxyHandler {
 	readonly #turns: TargetTurns;
 	readonly #upstreams: UpstreamConnections;
 	readonly #mirror: Mirror | undefined;
+	readonly #checkInnerRoutes: ReturnType<typeof innerRoutesCheck>;
 	readonly #bodyBytes: number;
 	readonly #ownCookies: ReadonlySet<string>;
 	/** Those, and the cookies with tokens. */
@@ -38,6 +42,7 @@ export class ProxyHandler {
 		this.#upstreams = parts.budgets.upstreamsOf(route.address);
 		this.#turns = new TargetTurns(route.to);
 		this.#mirror = origin === undefined ? undefined : new Mirror({ ...parts, origin, route });
+		this.#checkInnerRoutes = innerRoutesCheck(route, parts.proxies);
 		this.#bodyBytes = route.bodyBytes ?? parts.limits.bodyBytes;
 		this.#ownCookies = cookieNames(parts.fleet.contracts);
 		this.#credentialCookies = new Set([...this.#ownCookies, ...parts.tokens.cookieNames]);
@@ -51,6 +56,7 @@ export class ProxyHandler {
 		const { request, response } = context;
 		const { forwarder, pipeline } = this.#parts;
 		const mirror = this.#mirror;
+		this.#checkInnerRoutes(request.url ?? '', context.admission?.principal);
 		if (Number(request.headers['content-length']) > this.#bodyBytes)
 			throw tooLarge(this.#bodyBytes);
 		const head = this.#requestOf(context);

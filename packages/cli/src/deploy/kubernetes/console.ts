@@ -1,4 +1,4 @@
-import { ADMIN_TOKEN, COLLECT, CONSOLE, OPTIONAL_SECRETS, throughGateway } from '../operations.ts';
+import { COLLECT, CONSOLE, consoleSecrets, throughGateway } from '../operations.ts';
 import type { Release } from '../release.ts';
 import type { Cluster, Owner } from './cluster.ts';
 import { trustOf } from './mesh-join.ts';
@@ -16,9 +16,9 @@ export function consoleObjects(release: Release, cluster: Cluster): readonly obj
 function podOf({ release, cluster: { consoleTls } }: Owner): object {
 	const tls = consoleTls ? [{ name: 'tls', secret: { secretName: consoleTls } }] : [];
 	const { envFrom: _, ...common } = containerOf(release, CONSOLE);
-	const secrets = [ADMIN_TOKEN, ...OPTIONAL_SECRETS].map((key) => ({
+	const secrets = Object.entries(consoleSecrets(release)).map(([key, isNeeded]) => ({
 		name: key,
-		valueFrom: { secretKeyRef: { name: release.app, key, optional: key !== ADMIN_TOKEN } },
+		valueFrom: { secretKeyRef: { name: release.app, key, optional: !isNeeded } },
 	}));
 	const trust = trustOf(release);
 	const volumes = [...tls, ...trust.volumes];

@@ -210,6 +210,21 @@ test('only gateways and the console get the operator token, although all read th
 	assert.deepEqual(holders.toSorted(), ['shop-console', 'shop-gateway']);
 });
 
+test('with a configured receiver of alerts, the console does not start without its URL', () => {
+	for (const hasAlertWebhook of [true, false]) {
+		const release = { ...scaled, hasAlertWebhook };
+		const pod = objectsOf(release).find(
+			({ metadata, spec }) => metadata.name === 'shop-console' && spec?.template,
+		);
+		const { env = [] }: IContainer = pod?.spec.template.spec.containers[0] ?? {};
+		const webhook = env.find(({ name }) => name === 'FLOTILLA_ALERT_WEBHOOK');
+		assert.equal(webhook?.valueFrom?.secretKeyRef?.optional, !hasAlertWebhook);
+		const { services } = parse(composeFiles(release)['compose.yaml'] ?? '');
+		const { FLOTILLA_ALERT_WEBHOOK } = services['shop-console'].environment;
+		assert.equal(FLOTILLA_ALERT_WEBHOOK.includes(':?'), hasAlertWebhook);
+	}
+});
+
 test('in a mesh the console has its authorities, and no token with which it could join', () => {
 	const pod = objectsOf(inMesh).find(
 		({ metadata, spec }) => metadata.name === 'shop-console' && spec?.template,

@@ -36,7 +36,7 @@ const rows: readonly Row[] = [
 	['a trailing comma', write('{"name":"a",}'), 400, 'FLOTILLA_REQUEST_MALFORMED'],
 	['bytes that are no UTF-8', write('{"name":"\xff"}'), 400, 'FLOTILLA_REQUEST_MALFORMED'],
 	['an overlong UTF-8 form', write('{"name":"\xc0\x80"}'), 400, 'FLOTILLA_REQUEST_MALFORMED'],
-	['a byte order mark', write(`\xef\xbb\xbf${ok}`), 400, 'FLOTILLA_REQUEST_MALFORMED'],
+	['a byte order mark at the end', write(`${ok}\xef\xbb\xbf`), 400, 'FLOTILLA_REQUEST_MALFORMED'],
 	['UTF-16', write('{\x00"\x00"\x00:\x001\x00}\x00'), 400, 'FLOTILLA_REQUEST_MALFORMED'],
 	['half of a surrogate pair', write('{"name":"\\ud800"}'), 400, 'FLOTILLA_REQUEST_MALFORMED'],
 	['U+0000 in a string', write('{"name":"a\\u0000b"}'), 400, 'FLOTILLA_REQUEST_MALFORMED'],

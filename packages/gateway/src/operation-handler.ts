@@ -22,7 +22,7 @@ import { type Transform, transformed } from './responses/transform.ts';
 import { checkResumption, resumableText } from './resumption.ts';
 import type { PathFields } from './route-table.ts';
 import { type Route, spellingTestOf } from './routes.ts';
-import { parseStrictJson } from './strict-json.ts';
+import { markRounded, parseStrictJson } from './strict-json.ts';
 
 /** Serves one operation as REST: translates between HTTP and the pipeline. */
 export class OperationHandler {
@@ -145,10 +145,12 @@ export class OperationHandler {
 		const mark = url.indexOf('?');
 		const query = parseQuery(mark < 0 ? '' : url.slice(mark + 1), this.#parts.limits.queryLength);
 		const isJson = Buffer.isBuffer(body);
+		const replace = this.#route.http.shape.unknownFields === 'ignore' ? markRounded : undefined;
 		return this.#route.input.read({
 			path,
 			query,
-			body: isJson && body.length > 0 ? parseStrictJson(body, this.#largestBody) : undefined,
+			body:
+				isJson && body.length > 0 ? parseStrictJson(body, this.#largestBody, replace) : undefined,
 			form: isJson ? undefined : body,
 			headers,
 			cookie: this.#cookie?.read(context.request),

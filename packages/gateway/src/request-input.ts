@@ -13,7 +13,7 @@ import {
 	unknownFields,
 } from 'flotilla/gateway';
 import type { Query } from './query-string.ts';
-import { isObject, shortened } from './strict-json.ts';
+import { isObject, rejectMarked, shortened } from './strict-json.ts';
 import { TextField, valueOfKey } from './text-fields.ts';
 
 /** The parts of a request that become the input of an operation. */
@@ -78,8 +78,10 @@ export class RequestInput {
 		if (query.size > 0) this.#addQuery(input, query, issues);
 		if (issues.length > 0) throwInvalidInput(this.#operation, issues);
 		this.#addHead(input, parts);
-		if (this.#http.shape.unknownFields === 'ignore') deleteUnknownFields(this.#json, input);
-		else rejectUnknownFields(this.#operation, input);
+		if (this.#http.shape.unknownFields === 'ignore') {
+			deleteUnknownFields(this.#json, input);
+			rejectMarked(input);
+		} else rejectUnknownFields(this.#operation, input);
 		return this.#operation.input === undefined ? undefined : input;
 	}
 

@@ -45,7 +45,7 @@ for (const [what, text, message] of [
 	['a trailing comma', '[1,]', /not JSON/],
 	['two values', '{} {}', /not JSON/],
 	['a comment', '{} // x', /not JSON/],
-	['a byte order mark', '\ufeff{}', /not JSON/],
+	['two byte order marks', '\ufeff\ufeff{}', /not JSON/],
 	['a number that is none', 'NaN', /not JSON/],
 	['a raw line feed in a string', '"a\nb"', /not JSON/],
 	['a key twice', '{"a":1,"b":2,"a":3}', /key 'a' twice/],

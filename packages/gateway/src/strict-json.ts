@@ -1,27 +1,38 @@
 import { isUtf8 } from 'node:buffer';
 import { malformed } from '@flotilla/http';
+import { isFlotillaError } from 'flotilla';
+import { parseForeignJson, roundingProblem } from 'flotilla/gateway';
 import type { BodySize } from './body-size.ts';
 
 /**
  * Parses a body as JSON (RFC 8259) with the rules of I-JSON (RFC 7493). Rejects everything that two parsers
- * may interpret differently, because one of them may be the one that validated it.
+ * may interpret differently, because one of them may be the one that validated it. It skips a byte order mark.
  *
  * @param max The largest number of entries and nesting depth, which are checked first: an object with many
  *   different keys takes a hundred times longer to parse than text of that length.
+ * @param replace Returns the value in place of an integer that a number would round. By default, the body is rejected.
  * @throws {FlotillaError} `FLOTILLA_REQUEST_MALFORMED`: not UTF-8, not JSON, a repeated key in an object, an
  *   unpaired surrogate or U+0000 in a string, too much nesting, or a key that could change a prototype.
  */
-export function parseStrictJson(body: Uint8Array, max: Omit<BodySize, 'bytes'>): unknown {
+export function parseStrictJson(
+	body: Uint8Array,
+	max: Omit<BodySize, 'bytes'>,
+	replace: (numeral: string) => unknown = rejectRounded,
+): unknown {
 	const keys = checkSize(body, max);
 	if (!isUtf8(body)) malformed('The body is not UTF-8.');
 	const bytes = Buffer.isBuffer(body)
 		? body
 		: Buffer.from(body.buffer, body.byteOffset, body.length);
-	const text = bytes.toString();
+	const text = bytes.toString(
+		'utf8',
+		bytes[0] === 0xef && bytes[1] === 0xbb && bytes[2] === 0xbf ? 3 : 0,
+	);
 	let value: unknown;
 	try {
-		value = JSON.parse(text);
+		value = parseForeignJson(text, replace);
 	} catch (cause) {
+		if (isFlotillaError(cause)) throw cause;
 		// Report only the position: the parser's message quotes the body, which may contain secrets.
 		const position = /at position (\d+)/.exec((cause as Error).message)?.[1];
 		malformed(`The body is not JSON${position === undefined ? '' : ` at character ${position}`}.`);
@@ -29,6 +40,21 @@ export function parseStrictJson(body: Uint8Array, max: Omit<BodySize, 'bytes'>):
 	// A repeated key leaves fewer keys in the value than in the text. Every other problem needs one of these spellings.
 	if (countKeys(value) !== keys || /\\u|proto/.test(text)) inspect(text);
 	return value;
+}
+
+/** @throws {FlotillaError} `FLOTILLA_REQUEST_MALFORMED` */
+export function rejectRounded(numeral: string): never {
+	return malformed(`${roundingProblem(numeral)}.`);
+}
+
+/** For a body whose unknown fields are ignored: such an integer matters only if `rejectMarked` still finds it. */
+export function markRounded(numeral: string): symbol {
+	return Symbol(numeral);
+}
+
+export function rejectMarked(value: unknown): void {
+	if (typeof value === 'symbol') rejectRounded(value.description ?? '');
+	if (typeof value === 'object' && value !== null) Object.values(value).forEach(rejectMarked);
 }
 
 /** Checks entries and depth without parsing, and returns the number of keys. The parser rejects what is not JSON. */

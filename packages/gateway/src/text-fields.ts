@@ -1,7 +1,13 @@
 import { malformed } from '@flotilla/http';
 import { FlotillaError } from 'flotilla';
-import { allowedTypes, itemSchemas, knownFields, type Operation } from 'flotilla/gateway';
-import { shortened } from './strict-json.ts';
+import {
+	allowedTypes,
+	isRoundedInteger,
+	itemSchemas,
+	knownFields,
+	type Operation,
+} from 'flotilla/gateway';
+import { rejectRounded, shortened } from './strict-json.ts';
 
 /** Converts the texts of a path, a query, a header or a form to the value of one field. */
 export class TextField {
@@ -69,11 +75,18 @@ function textReader(types: ReadonlySet<string> | undefined): (text: string) => u
 	const takesNull = types.has('null');
 	return (text) => {
 		if (takesNumber && /^-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?$/.test(text)) {
-			return Number(text);
+			return numberOf(text);
 		}
 		if (takesBoolean && (text === 'true' || text === 'false')) return text === 'true';
 		return takesNull && text === 'null' ? null : text;
 	};
+}
+
+/** Digits in a URL are mostly an id, so it is not enough that the number prints the same. */
+function numberOf(text: string): number {
+	const value = Number(text);
+	const isOtherId = /^-?\d{16,20}$/.test(text) && BigInt(text) !== BigInt(value);
+	return isOtherId || isRoundedInteger(text) ? rejectRounded(text) : value;
 }
 
 function isComposite(type: string): boolean {

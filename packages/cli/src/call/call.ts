@@ -1,5 +1,6 @@
 import { duration, exitCodes, Interruption, printRows, UsageError } from '@flotilla/server/cli';
 import { serverEvents } from 'flotilla/client';
+import { parseForeignJson, roundingProblem } from 'flotilla/gateway';
 import { boundedBytes, boundedText } from './bounded-text.ts';
 import { type DescribedOperation, findOperation, operationsOf } from './openapi-operations.ts';
 import { type CallRequest, requestOf } from './request.ts';
@@ -67,8 +68,11 @@ export async function readInput(
 	const text = json === '-' ? await standardInput() : json;
 	let input: unknown;
 	try {
-		input = JSON.parse(text);
+		input = parseForeignJson(text, (numeral) => {
+			throw new UsageError(`${roundingProblem(numeral)}.`);
+		});
 	} catch (error) {
+		if (!(error instanceof SyntaxError)) throw error;
 		throw new UsageError(`The input is not valid JSON: ${(error as Error).message}.`);
 	}
 	if (typeof input === 'object' && input !== null && !Array.isArray(input)) {
@@ -147,7 +151,7 @@ function printValue(value: unknown, json: boolean, indent: number): void {
 /** `undefined` if the text is not JSON. */
 function parsed(text: string): unknown {
 	try {
-		return JSON.parse(text);
+		return parseForeignJson(text, (numeral) => numeral);
 	} catch {
 		return undefined;
 	}

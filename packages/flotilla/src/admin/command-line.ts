@@ -2,6 +2,7 @@
 
 import type { JsonSchema } from '../contract/schema.ts';
 import { allowedTypes, type KnownField, knownFields } from '../contract/unknown-fields.ts';
+import { parseForeignJson, roundingProblem } from '../database/exact-numbers.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import { nearest } from '../errors/nearest.ts';
 import { type AdminConnection, adminClient, allPages } from './client.ts';
@@ -91,8 +92,9 @@ export function tableOfItems(items: readonly object[]): readonly (readonly strin
 
 function parseJson(subject: string, text: string): unknown {
 	try {
-		return JSON.parse(text);
-	} catch {
+		return parseForeignJson(text, (numeral) => reject(`${subject}: ${roundingProblem(numeral)}.`));
+	} catch (error) {
+		if (!(error instanceof SyntaxError)) throw error;
 		return reject(`${subject} must be JSON, such as 5, true or {"a":1}.`);
 	}
 }

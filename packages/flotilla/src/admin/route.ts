@@ -2,6 +2,7 @@
 // executes the operation once for each source of data.
 
 import { z } from 'zod';
+import { parseForeignJson, roundingProblem } from '../database/exact-numbers.ts';
 import { isErrorCode } from '../errors/error-table.ts';
 import { errorText } from '../errors/error-text.ts';
 import { type Effect, FlotillaError, isFlotillaError } from '../errors/flotilla-error.ts';
@@ -155,8 +156,11 @@ export function parseMessage<T>(
 ): T {
 	let json: unknown;
 	try {
-		json = JSON.parse(text);
-	} catch {
+		json = parseForeignJson(text, (numeral) => {
+			throw new FlotillaError(code, `${roundingProblem(numeral)}.`);
+		});
+	} catch (error) {
+		if (!(error instanceof SyntaxError)) throw error;
 		throw new FlotillaError(code, 'A message of the operator API is not JSON.');
 	}
 	const { success, data, error } = schema.safeParse(json);

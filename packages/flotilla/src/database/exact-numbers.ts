@@ -44,3 +44,37 @@ export function parseExactJson(text: string): unknown {
 		throw new RangeError(`a number that would be rounded, at the key '${key.slice(0, 100)}'`);
 	});
 }
+
+/**
+ * Whether a numeral is an integer beyond 53 bits whose number would print with other digits. Fractions are approximate by nature,
+ * and so is scientific notation beyond 64 bits.
+ */
+export function isRoundedInteger(numeral: string): boolean {
+	const value = Number(numeral);
+	const size = Math.abs(value);
+	if (!(size > Number.MAX_SAFE_INTEGER) || (size > 2 ** 64 && /[.e]/i.test(numeral))) return false;
+	return !isSameDecimal(numeral, String(value));
+}
+
+/**
+ * Parses JSON from outside.
+ *
+ * @param replace Gets each numeral for which `isRoundedInteger` holds. It returns the value in its place, or throws.
+ * @throws {SyntaxError} The text is not JSON.
+ */
+export function parseForeignJson(
+	text: string,
+	replace: (numeral: string, key: string) => unknown,
+): unknown {
+	if (!LONG_NUMBER.test(text)) return JSON.parse(text);
+	return JSON.parse(
+		text,
+		(key, value: unknown, { source = '' }: { readonly source?: string } = {}) =>
+			typeof value === 'number' && isRoundedInteger(source) ? replace(source, key) : value,
+	);
+}
+
+/** The text of an error for such an integer. */
+export function roundingProblem(numeral: string): string {
+	return `${numeral.slice(0, 40)} is an integer beyond 53 bits, which a number would round. Send it as a string`;
+}

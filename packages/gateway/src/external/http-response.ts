@@ -1,5 +1,10 @@
 import { DeclaredError } from 'flotilla';
-import { type HttpOperation, type Operation, responseBodyOf } from 'flotilla/gateway';
+import {
+	type HttpOperation,
+	type Operation,
+	parseForeignJson,
+	responseBodyOf,
+} from 'flotilla/gateway';
 import { TextField } from '../text-fields.ts';
 import { externalError, tooLargeResponse, unreadableResponse } from './failures.ts';
 
@@ -23,19 +28,15 @@ export async function textOf(
 
 export function jsonOf(operation: Operation, text: string): unknown {
 	try {
-		return /\d{16}/.test(text) ? JSON.parse(text, exactly) : JSON.parse(text);
+		return exactJsonOf(text);
 	} catch {
 		throw unreadableResponse(operation, 'is not JSON');
 	}
 }
 
 /** An integer that a number would round stays a string of its digits. A schema for numbers then rejects it. */
-function exactly(
-	_key: string,
-	value: unknown,
-	{ source = '' }: { readonly source?: string } = {},
-): unknown {
-	return /^-?\d+$/.test(source) && !Number.isSafeInteger(value) ? source : value;
+function exactJsonOf(text: string): unknown {
+	return parseForeignJson(text, (numeral) => numeral);
 }
 
 /** Assembles the output from the body and the bound headers. An empty body is `null`. */
@@ -51,10 +52,14 @@ export function outputOf(operation: Operation, { headers }: Head, text: string):
 		const value = headers.get(name);
 		if (value === null) continue;
 		const reader = new TextField({ ...operation, input: operation.output }, field);
-		output[field] =
-			reader.isList && /^set-cookie$/i.test(name)
-				? headers.getSetCookie()
-				: reader.fromHeader(value);
+		try {
+			output[field] =
+				reader.isList && /^set-cookie$/i.test(name)
+					? headers.getSetCookie()
+					: reader.fromHeader(value);
+		} catch {
+			throw unreadableResponse(operation, `has an integer beyond 53 bits in the header ${name}`);
+		}
 	}
 	return output;
 }
@@ -79,7 +84,9 @@ async function declaredErrorOf(
 	status: number,
 	body: string,
 ): Promise<DeclaredError | undefined> {
-	const json = await Promise.try(JSON.parse, body).catch(() => ({}));
+	const json = (await Promise.try(exactJsonOf, body).catch(() => ({}))) as Readonly<
+		Record<string, unknown>
+	>;
 	const isProblem = typeof json?.type === 'string' && json.type.startsWith('urn:flotilla:error:');
 	const data: unknown = isProblem ? json.data : json;
 	for (const error of errors.values()) {

@@ -14,6 +14,7 @@ import { countTokens, sizeOf, validationCost } from './document-cost.ts';
 import { OperationPlan } from './operation-plan.ts';
 import { prices } from './prices.ts';
 import type { RequestCost } from './request-cost.ts';
+import { rejectRoundedLiterals } from './scalars.ts';
 
 /** The operations of a valid document, or what is wrong with it. */
 export type Prepared =
@@ -63,6 +64,7 @@ export class Documents {
 		const tokens = countTokens(text);
 		cost.add(tokens * prices.token + text.length * prices.character);
 		const document = parse(text);
+		rejectRoundedLiterals(document);
 		const size = sizeOf(document);
 		cost.add(validationCost(tokens, size));
 		const errors = validate(this.#schema, document, this.#rules, {

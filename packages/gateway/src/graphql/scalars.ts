@@ -1,4 +1,5 @@
-import { GraphQLError, GraphQLScalarType } from 'graphql';
+import { isRoundedInteger, roundingProblem } from 'flotilla/gateway';
+import { type DocumentNode, GraphQLError, GraphQLScalarType, TokenKind } from 'graphql';
 
 /** Whole numbers that JSON carries exactly. The `Int` of GraphQL ends at 32 bits. */
 export const SafeInt: GraphQLScalarType = new GraphQLScalarType({
@@ -13,6 +14,18 @@ export const Json: GraphQLScalarType = new GraphQLScalarType({
 	name: 'JSON',
 	description: 'Any JSON value. The contract of the operation says which ones it takes.',
 });
+
+/** @throws {GraphQLError} `Float` or `JSON` would round an integer of the document. */
+export function rejectRoundedLiterals({ loc }: DocumentNode): void {
+	for (let token = loc?.startToken ?? null; token !== null; token = token.next) {
+		const { kind, value, start } = token;
+		if ((kind === TokenKind.INT || kind === TokenKind.FLOAT) && isRoundedInteger(value))
+			throw new GraphQLError(`${roundingProblem(value)}.`, {
+				source: loc?.source,
+				positions: [start],
+			});
+	}
+}
 
 function safeInteger(value: unknown): number {
 	if (Number.isSafeInteger(value)) return value as number;

@@ -69,7 +69,9 @@ class JsonDecoder {
 		const value = scalars[type].ofJson(json);
 		if (!this.#isStrict || typeof value !== 'number' || typeof json !== 'string') return value;
 		// `Number` also accepts '', '0x10' and 'Infinity'.
-		return type !== 'double' && /^-?\d{1,16}$/.test(json) ? value : undefined;
+		return type !== 'double' && /^-?\d{1,16}$/.test(json) && Number.isSafeInteger(value)
+			? value
+			: undefined;
 	}
 }
 

@@ -1,6 +1,8 @@
 // CloudEvents 1.0, with the extensions for partitioning and distributed tracing: https://github.com/cloudevents/spec
 // Our own extension `flotillaschema` has the schema version of the data.
+
 import type { Origin } from '../../context/origin.ts';
+import { parseForeignJson } from '../../database/exact-numbers.ts';
 import type { BrokerMessage, PublishedEvent } from '../../host/broker.ts';
 import { serviceName } from '../../host/registry.ts';
 import { isObject } from '../../transport/fields.ts';
@@ -39,7 +41,9 @@ export function toCloudEvent(app: string, event: LogEvent): PublishedEvent {
  * @throws {Error} The message is no such event.
  */
 export function fromCloudEvent({ headers, body }: BrokerMessage): ExternalEvent {
-	const json = (): unknown => JSON.parse(new TextDecoder('utf-8', { fatal: true }).decode(body));
+	// An integer that a number would round stays a string of its digits. A schema for numbers then rejects it.
+	const json = (): unknown =>
+		parseForeignJson(new TextDecoder('utf-8', { fatal: true }).decode(body), (numeral) => numeral);
 	const isBinary = 'ce-specversion' in headers;
 	const attributes = isBinary ? attributesOf(headers) : json();
 	if (!isObject(attributes) || attributes.specversion !== '1.0') {

@@ -20,6 +20,9 @@ const ALLOWED: Readonly<Record<string, string>> = {
 		'a pure function of a schema, kept',
 	'packages/flotilla/src/contract/unknown-fields.ts planOfRoot':
 		'a pure function of a schema, kept',
+	'packages/flotilla/src/contract/union-values.ts withUnions': 'a pure function of a schema, kept',
+	'packages/flotilla/src/contract/wire-form.ts converting': 'a pure function of a schema, kept',
+	'packages/flotilla/src/contract/large-schema.ts conversions': 'a pure function of a schema, kept',
 	'packages/flotilla/src/database/sql-templates.ts templates':
 		'a pure function of a template, kept',
 	'packages/flotilla/src/database/session-state.ts readings': 'a pure function of a template, kept',

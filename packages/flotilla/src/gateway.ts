@@ -12,7 +12,7 @@ export type { NewRequest } from './call/admission/waiting-room.ts';
 export { errorMakers } from './call/error-makers.ts';
 export { type ExternalClient, type ExternalRequest, isSafeToRepeat } from './call/external-api.ts';
 export { isAdmissionRejection } from './call/retry.ts';
-export { httpRequestOf } from './client/request.ts';
+export { bracketPairs, httpRequestOf } from './client/request.ts';
 export { Cancellation } from './context/cancellation.ts';
 export { isConsistency, Seen } from './context/consistency.ts';
 export { uuidV7 } from './context/identifiers.ts';
@@ -20,6 +20,7 @@ export { identityOf, isTenant, tenantLengthMax } from './context/principal.ts';
 export { TraceContext } from './context/trace-context.ts';
 export { asyncApiDocument } from './contract/asyncapi.ts';
 export { accountPathOf, checkHttp, isAppHeader } from './contract/check-http.ts';
+export { checkUnions } from './contract/check-unions.ts';
 export {
 	type ContractChange,
 	compareLocks,
@@ -44,7 +45,7 @@ export type { HttpOperation, Operation } from './contract/compile-operations.ts'
 export { definitionOf } from './contract/definition-of.ts';
 export type { ContractDocument, DocumentOptions } from './contract/document.ts';
 export { type FieldPlace, placeOf } from './contract/http-places.ts';
-export { basePathOf, contractMediaType } from './contract/http-shape.ts';
+export { basePathOf, contractMediaType, routeTagOf } from './contract/http-shape.ts';
 export { jsonSchemaDocument } from './contract/json-schema.ts';
 export {
 	cookieName,
@@ -61,11 +62,14 @@ export {
 } from './contract/protobuf/annotations.ts';
 export { capitalized, grpcMethodOf, grpcServiceOf } from './contract/protobuf/grpc-names.ts';
 export { type Issue, type JsonSchema, resolveReference, wireSchema } from './contract/schema.ts';
+export { missingScope, scopesOf } from './contract/scopes.ts';
+export { fitsAny, foreignFields } from './contract/union-values.ts';
 export {
 	allowedTypes,
 	deleteUnknownFields,
 	itemSchemas,
 	type KnownField,
+	keySchemas,
 	knownFields,
 	unknownFields,
 } from './contract/unknown-fields.ts';

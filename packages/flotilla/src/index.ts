@@ -28,6 +28,7 @@ export {
 	type Upcaster,
 } from './contract/definition.ts';
 export type { HttpShape, TokenSource } from './contract/http-shape.ts';
+export { largeSchema } from './contract/large-schema.ts';
 export type { InputOf, OutputOf, Schema } from './contract/schema.ts';
 
 // Services and apps.

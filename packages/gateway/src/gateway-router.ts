@@ -17,6 +17,7 @@ import { ShedRequests } from './responses/shed-requests.ts';
 import { RouteTable, type Serve } from './route-table.ts';
 import { serveVersions } from './route-versions.ts';
 import { AllowedMethods, type Endpoint, endpointsOf, type Route } from './routes.ts';
+import { MeantRoutes, rejectShadowedCommands } from './shadowed-routes.ts';
 
 /** The part of a gateway that a changed configuration replaces. */
 export interface RouterRules extends HandlerRules, ApiTitles {
@@ -35,6 +36,7 @@ export class GatewayRouter {
 	readonly #table: RouteTable<Serve>;
 	readonly #endpoints: readonly Endpoint[];
 	readonly #pages: PageRoutes;
+	readonly #meant = new MeantRoutes();
 	readonly #shed = new ShedRequests();
 
 	/** @throws {FlotillaError} What `endpointsOf` and `PageRoutes` throw. */
@@ -64,8 +66,11 @@ export class GatewayRouter {
 			const handler = new OperationHandler(route, options);
 			return handler.serve.bind(handler);
 		};
-		for (const { method, path, routes } of this.#endpoints)
-			table.add([method], path, serveVersions(routes, serverOf));
+		for (const endpoint of this.#endpoints) {
+			const serve = serveVersions(endpoint.routes, serverOf);
+			table.add([endpoint.method], endpoint.path, serve);
+			this.#meant.add(endpoint, serve);
+		}
 		for (const path of grpc?.paths ?? []) {
 			table.add(['POST'], path, (context) => grpc?.serveWeb(path, context));
 			this.allowed.addPaths([path], 'POST');
@@ -75,6 +80,7 @@ export class GatewayRouter {
 		addOwnRoutes(table, options, graphql !== undefined);
 		this.#pages.addTo(table);
 		await addGatewayRoutes(table, this.allowed, options);
+		await rejectShadowedCommands(this.#endpoints, options.routes);
 	}
 
 	/** Whether a request has a route. One whose path cannot be decoded has none. */
@@ -95,6 +101,8 @@ export class GatewayRouter {
 				malformed('The path is ambiguous: it is not spelled like its route.');
 			}
 			const found = this.#table.find(method, url);
+			if (found !== undefined)
+				this.#meant.check(method, context.request.headers.accept, found.target);
 			await (found === undefined
 				? this.#serveUnknown(context)
 				: found.target(context, found.fields));

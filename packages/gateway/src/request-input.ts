@@ -4,6 +4,7 @@ import { FlotillaError } from 'flotilla';
 import {
 	deleteUnknownFields,
 	type FieldPlace,
+	foreignFields,
 	type HttpOperation,
 	type Issue,
 	type JsonSchema,
@@ -12,6 +13,7 @@ import {
 	placeOf,
 	unknownFields,
 } from 'flotilla/gateway';
+import { BracketFields } from './bracket-fields.ts';
 import type { Query } from './query-string.ts';
 import { isObject, rejectMarked, shortened } from './strict-json.ts';
 import { TextField, valueOfKey } from './text-fields.ts';
@@ -34,6 +36,7 @@ type Input = Record<string, unknown>;
 
 const noFields: JsonSchema = { properties: {} };
 const UNKNOWN = 'This field is unknown';
+const FOREIGN = 'This field belongs to an alternative that the value does not match';
 
 /**
  * Builds the input of an operation from requests. Converts strings to the types in the JSON Schema.
@@ -51,6 +54,8 @@ export class RequestInput {
 	/** The fields in the query, by the names of their parameters. */
 	readonly #queryFields = new Map<string, string>();
 	readonly #headerFields: readonly (readonly [field: string, header: string])[];
+	readonly #queryBrackets: BracketFields;
+	readonly #formBrackets: BracketFields;
 
 	/** @throws {FlotillaError} `FLOTILLA_CONTRACT_INVALID`: a field that arrives as text can only be an object. */
 	constructor(operation: Operation, http: HttpOperation) {
@@ -58,13 +63,24 @@ export class RequestInput {
 		this.#http = http;
 		this.#json = operation.input?.json ?? noFields;
 		const textPlaces = ['path', 'query', 'header', ...(http.acceptsForms ? ['body'] : [])];
+		const { bracketFields = [] } = http;
 		for (const field of knownFields(this.#json).keys()) {
 			const place = placeOf(http, field);
 			this.#places.set(field, place);
+			if (bracketFields.includes(field)) continue;
 			if (textPlaces.includes(place)) this.#texts.set(field, new TextField(operation, field));
 			if (place === 'query') this.#queryFields.set(http.queryNames.get(field) ?? field, field);
 		}
 		this.#headerFields = [...http.headerNames].map(([field, name]) => [field, name.toLowerCase()]);
+		const bracketsIn = (place: FieldPlace): BracketFields => {
+			const fields = bracketFields.filter((field) => this.#places.get(field) === place);
+			return new BracketFields(
+				this.#json,
+				new Map(fields.map((field) => [http.queryNames.get(field) ?? field, field])),
+			);
+		};
+		this.#queryBrackets = bracketsIn('query');
+		this.#formBrackets = bracketsIn('body');
 	}
 
 	/**
@@ -118,7 +134,7 @@ export class RequestInput {
 
 	#addQuery(input: Input, query: Query, issues: Issue[]): void {
 		const { otherFields, shape } = this.#http;
-		for (const [key, texts] of query) {
+		for (const [key, texts] of this.#queryBrackets.take(query, input)) {
 			const field =
 				this.#queryFields.get(key) ??
 				(otherFields === 'query' && this.#isFurther(key) ? key : undefined);
@@ -134,7 +150,7 @@ export class RequestInput {
 
 	#fromForm(form: Query): Input {
 		const body: Input = {};
-		for (const [key, texts] of form) {
+		for (const [key, texts] of this.#formBrackets.take(form, body)) {
 			const field = this.#texts.get(key);
 			// A browser also sends the inputs that were left empty.
 			if (field?.takesStrings === false && texts.join() === '') continue;
@@ -183,11 +199,14 @@ export class RequestInput {
  * @throws {FlotillaError} `FLOTILLA_INPUT_INVALID`
  */
 export function rejectUnknownFields(operation: Operation, input: unknown): void {
-	const unknown = unknownFields(operation.input?.json ?? noFields, input);
-	if (unknown.length === 0) return;
+	const json = operation.input?.json ?? noFields;
+	const unknown = unknownFields(json, input);
+	const paths = unknown.length > 0 ? unknown : foreignFields(json, input);
+	if (paths.length === 0) return;
+	const message = unknown.length > 0 ? UNKNOWN : FOREIGN;
 	throwInvalidInput(
 		operation,
-		unknown.map((path) => ({ path, message: UNKNOWN })),
+		paths.map((path) => ({ path, message })),
 	);
 }
 

@@ -68,7 +68,7 @@ export function valueOfKey(
  *
  * @param types The types that the schema allows; `undefined` for all.
  */
-function textReader(types: ReadonlySet<string> | undefined): (text: string) => unknown {
+export function textReader(types: ReadonlySet<string> | undefined): (text: string) => unknown {
 	if (types === undefined || types.has('string')) return (text) => text;
 	const takesNumber = types.has('number') || types.has('integer');
 	const takesBoolean = types.has('boolean');

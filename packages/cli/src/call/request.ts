@@ -1,5 +1,6 @@
 import { UsageError } from '@flotilla/server/cli';
 import { contractMediaType, tokenHeader } from 'flotilla/client';
+import { routeTagOf } from 'flotilla/gateway';
 import type { DescribedOperation } from './openapi-operations.ts';
 
 /** The arguments for `fetch`. */
@@ -54,7 +55,7 @@ export function requestOf(
 		url: `${url}${pathOf(operation, input)}${query === '' ? '' : `?${query}`}`,
 		method,
 		headers: {
-			accept: `${contractMediaType}, application/json, text/event-stream, application/problem+json`,
+			accept: `${contractMediaType}${pathFields.length > 0 ? routeTagOf(operation.path) : ''}, application/json, text/event-stream, application/problem+json`,
 			...(hasBody && { 'content-type': 'application/json' }),
 			...(token !== undefined && Object.fromEntries([tokenHeader(operation.tokenSource, token)])),
 			...headersOf(operation, input),

@@ -2,6 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { BlockList, isIPv6 } from 'node:net';
 import { bearerToken, type Verifier } from '@flotilla/gateway';
 import { DEVELOPER_TOKEN_FILE } from '@flotilla/server/cli';
+import { scopesOf } from 'flotilla/gateway';
 import { type Fleet, readWhole, writeWhole } from 'flotilla/run';
 
 const loopback = new BlockList();
@@ -26,15 +27,14 @@ export async function developer(fleet: Fleet, data: string): Promise<Verifier> {
 	if (token !== kept) await writeWhole(disk, data, DEVELOPER_TOKEN_FILE, `${token}\n`, 0o600);
 	return bearerToken({
 		token,
-		principal: { subject: 'developer', issuer: 'flotilla dev', scopes: scopesOf(fleet) },
+		principal: { subject: 'developer', issuer: 'flotilla dev', scopes: allScopesOf(fleet) },
 	});
 }
 
 /** Returns all scopes that the operations of the app require. */
-function scopesOf({ contracts }: Fleet): readonly string[] {
+function allScopesOf({ contracts }: Fleet): readonly string[] {
 	const wanted = contracts.flatMap(({ operations }) =>
-		[...operations.values()].map(({ auth }) => auth),
+		[...operations.values()].flatMap(({ auth }) => scopesOf(auth)),
 	);
-	const scopes = wanted.filter((scope) => typeof scope === 'string');
-	return [...new Set(scopes)].filter((scope) => scope !== 'public').toSorted();
+	return [...new Set(wanted)].toSorted();
 }

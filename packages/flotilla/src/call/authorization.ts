@@ -1,5 +1,6 @@
 import type { Principal } from '../context/principal.ts';
 import type { Operation } from '../contract/compile-operations.ts';
+import { missingScope } from '../contract/scopes.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 
 /**
@@ -16,7 +17,8 @@ export function authorizationError(
 		const message = `${address} requires the scope '${auth}', but the caller is anonymous.`;
 		return new FlotillaError('FLOTILLA_UNAUTHENTICATED', message, { details });
 	}
-	if (principal.scopes.includes(auth)) return undefined;
-	const message = `The principal lacks the scope '${auth}', which ${address} requires.`;
+	const missing = missingScope(auth, principal.scopes);
+	if (missing === undefined) return undefined;
+	const message = `The principal lacks the scope '${missing}', which ${address} requires.`;
 	return new FlotillaError('FLOTILLA_FORBIDDEN', message, { details });
 }

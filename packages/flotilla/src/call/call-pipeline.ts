@@ -8,8 +8,9 @@ import { TraceContext } from '../context/trace-context.ts';
 import type { Operation } from '../contract/compile-operations.ts';
 import { type DeclaredError, isDeclaredError } from '../contract/declared-error.ts';
 import type { Checked, WireSchema } from '../contract/schema.ts';
+import { checkWhole } from '../contract/union-values.ts';
 import { schemaVersionOf } from '../contract/upcast.ts';
-import { wireForm } from '../contract/wire-form.ts';
+import { storedForm, wireForm } from '../contract/wire-form.ts';
 import { type ErrorCode, errorTable } from '../errors/error-table.ts';
 import { withCauses } from '../errors/error-text.ts';
 import { FlotillaError, isFlotillaError } from '../errors/flotilla-error.ts';
@@ -647,7 +648,7 @@ class PendingCall implements Expiring {
 	/** Validates a value. The call gets a response even if the validator throws or rejects. */
 	#check(schema: WireSchema, value: unknown, use: (checked: Checked) => void): void {
 		try {
-			const checked = schema.check(value);
+			const checked = checkWhole(schema, value);
 			if (checked instanceof Promise) {
 				checked.then(use).catch((error: unknown) => this.#onThrown(error));
 			} else use(checked);
@@ -738,7 +739,9 @@ class PendingCall implements Expiring {
 	#afterOutput(output: WireSchema, result: unknown, checked: Checked): void {
 		const { call, wire } = this.#opened;
 		if (checked.issues === undefined) {
-			this.#respond(wire ? wireForm(output, result, checked.value) : checked.value);
+			// A recorded response must be the same as its replay.
+			const formOf = call.command?.checkedOutput === undefined ? wireForm : storedForm;
+			this.#respond(wire ? formOf(output, result, checked.value) : checked.value);
 			return;
 		}
 		const effect = effectSoFar(call, undefined);

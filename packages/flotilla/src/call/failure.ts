@@ -2,6 +2,7 @@ import type { DeclaredErrorType, Operation } from '../contract/compile-operation
 import { DeclaredError, isDeclaredError } from '../contract/declared-error.ts';
 import type { Checked, Issue } from '../contract/schema.ts';
 import { checkNow } from '../contract/schema.ts';
+import { withoutLoss } from '../contract/union-values.ts';
 import { wireForm } from '../contract/wire-form.ts';
 import { type ErrorCode, errorTable, isErrorCode } from '../errors/error-table.ts';
 import { stringOf, withCauses } from '../errors/error-text.ts';
@@ -96,7 +97,7 @@ function checkedDeclaredError(
 
 function checkedAtOnce(type: DeclaredErrorType, data: unknown): Checked {
 	try {
-		return checkNow(type.data, data);
+		return withoutLoss(type.data, data, checkNow(type.data, data));
 	} catch (error) {
 		return { issues: [{ path: '', message: `its schema threw ${stackOf(error)}` }] };
 	}

@@ -1,6 +1,7 @@
 import type { InAsyncContext } from '../context/async-context.ts';
 import { runInContext } from '../context/current.ts';
 import type { Checked, WireSchema } from '../contract/schema.ts';
+import { checkWhole } from '../contract/union-values.ts';
 import { wireForm } from '../contract/wire-form.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import type { CallAdmission } from './admission/call-admission.ts';
@@ -128,7 +129,8 @@ export class StreamingResult implements AsyncIterableIterator<unknown>, Expiring
 	async #open(): Promise<AsyncIterator<unknown> | undefined> {
 		const { call, admission, run } = this.#parts;
 		const { operation } = call;
-		const checked: Checked = (await operation.input?.check(call.input)) ?? { value: undefined };
+		const checked: Checked = (await (operation.input &&
+			checkWhole(operation.input, call.input))) ?? { value: undefined };
 		if (checked.issues !== undefined) {
 			this.#fail(invalid('FLOTILLA_INPUT_INVALID', operation, 'The input', checked.issues));
 			return undefined;
@@ -143,7 +145,7 @@ export class StreamingResult implements AsyncIterableIterator<unknown>, Expiring
 	async #deliver(value: unknown): Promise<void> {
 		const { operation } = this.#parts.call;
 		const output = operation.output as WireSchema;
-		const checked: Checked = await output.check(value);
+		const checked: Checked = await checkWhole(output, value);
 		if (checked.issues !== undefined) {
 			this.#fail(invalid('FLOTILLA_OUTPUT_INVALID', operation, 'A value', checked.issues));
 			return;

@@ -2,7 +2,7 @@ import type { Invoker } from '../call/client.ts';
 import { isRetried } from '../call/retry.ts';
 import type { CallOptions } from '../contract/client.ts';
 import type { HttpOperation, Operation } from '../contract/compile-operations.ts';
-import { contractMediaType, tokenSourcesOf } from '../contract/http-shape.ts';
+import { contractMediaType, routeTagOf, tokenSourcesOf } from '../contract/http-shape.ts';
 import type { WireSchema } from '../contract/schema.ts';
 import type { CodedError } from '../errors/coded-error.ts';
 import type { ErrorCode } from '../errors/error-table.ts';
@@ -167,11 +167,12 @@ export class Gateway implements Invoker<HttpCallOptions> {
 		{ idempotencyKey, awaitOutcomeMs, consistency }: HttpCallOptions,
 	): Promise<Headers> {
 		const { operation } = call;
+		const { path, shape } = operation.http as HttpOperation;
 		const token = await call.whileOpen(this.#token?.());
 		const isRecorded = operation.kind === 'command' && !operation.idempotent;
 		if (idempotencyKey !== undefined) checkKey(operation, idempotencyKey);
 		const headers = new Headers({
-			accept: `${contractMediaType}, application/json, text/event-stream, application/problem+json`,
+			accept: `${contractMediaType}${routeTagOf(path)}, application/json, text/event-stream, application/problem+json`,
 			...(body !== undefined && { 'content-type': 'application/json' }),
 			// Without a time, unlike within the fleet, because a visitor's clock may be years off.
 			...(isRecorded && { 'idempotency-key': idempotencyKey ?? this.#web.uniqueName() }),
@@ -179,7 +180,7 @@ export class Gateway implements Invoker<HttpCallOptions> {
 			...(awaitOutcomeMs !== undefined && { prefer: `wait=${Math.ceil(awaitOutcomeMs / 1_000)}` }),
 		});
 		for (const [name, value] of ofFields) headers.set(name, value);
-		const [source] = tokenSourcesOf((operation.http as HttpOperation).shape);
+		const [source] = tokenSourcesOf(shape);
 		if (typeof token === 'string') headers.set(...tokenHeader(source, token));
 		return headers;
 	}

@@ -43,7 +43,9 @@ export function httpRequestOf(
 		if (value === undefined || place === 'path') continue;
 		if (place === 'query') {
 			const name = http.queryNames.get(field) ?? field;
-			for (const text of textsOf(operation, field, value)) query.append(name, text);
+			if (http.bracketFields?.includes(field)) {
+				for (const pair of bracketPairs(operation, name, value)) query.append(...pair);
+			} else for (const text of textsOf(operation, field, value)) query.append(name, text);
 		} else if (place === 'header') {
 			headers.push([http.headerNames.get(field) as string, headerOf(operation, field, value)]);
 		} else if (place === 'If-Match') headers.push([place, `"${value}"`]);
@@ -60,6 +62,23 @@ export function httpRequestOf(
 		...(headers.length > 0 && { headers }),
 		...(body !== undefined && { body: JSON.stringify(body) }),
 	};
+}
+
+/**
+ * Writes a value with brackets, as `items[0][price]=7`.
+ *
+ * @throws {FlotillaError} `FLOTILLA_INPUT_INVALID`: a part would get lost or change.
+ */
+export function bracketPairs(
+	operation: Operation,
+	name: string,
+	value: unknown,
+): [name: string, text: string][] {
+	if (typeof value !== 'object') return [[name, String(value)]];
+	const entries = Object.entries(value ?? {}).filter(([, inner]) => inner !== undefined);
+	if (entries.length === 0 || entries.some(([key]) => /^$|[[\]]/.test(key)))
+		reject(operation, name, 'brackets cannot contain null, an empty value, or such a key');
+	return entries.flatMap(([key, inner]) => bracketPairs(operation, `${name}[${key}]`, inner));
 }
 
 function pathPart(operation: Operation, name: string, value: unknown): string {

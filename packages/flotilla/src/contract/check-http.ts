@@ -1,5 +1,7 @@
 // The checks of HTTP bindings that `contract()` leaves to servers and exporters, so that pages need not load them.
 import type { HttpOperation, Operation } from './compile-operations.ts';
+import { filledFields } from './filled-fields.ts';
+import { placeOf } from './http-places.ts';
 import type { HttpShape, TokenSource } from './http-shape.ts';
 import { throwInvalidContract } from './invalid-contract.ts';
 import { rejectUnknownKeys } from './naming.ts';
@@ -36,7 +38,13 @@ export function checkHttp(operation: Operation, http: HttpOperation): void {
 	for (const problem of shapeProblems(subject, http.shape)) {
 		throwInvalidContract(`${subject} is invalid: ${problem}.`);
 	}
-	for (const find of [requestProblems, accountProblems, responseProblems, statusProblems]) {
+	for (const find of [
+		requestProblems,
+		bodyProblems,
+		accountProblems,
+		responseProblems,
+		statusProblems,
+	]) {
 		for (const problem of find(operation, http)) {
 			throwInvalidContract(`${address} is invalid: ${problem}.`);
 		}
@@ -99,6 +107,22 @@ function* requestProblems({ input }: Operation, http: HttpOperation): Iterable<s
 	if (bodyField !== undefined && http.acceptsForms) yield 'it cannot have both `body` and `form`';
 }
 
+function* bodyProblems({ input }: Operation, http: HttpOperation): Iterable<string> {
+	const { method, mediaType, bracketFields = [], acceptsForms } = http;
+	for (const field of method === 'PATCH' && input ? filledFields(input) : []) {
+		if (!placeOf(http, field).endsWith('body')) continue;
+		yield `its field '${field}' has a default, or a part of it has, so a PATCH would overwrite what its caller did not send. Remove the default from this input: \`partial()\` and \`optional()\` keep it`;
+	}
+	if (mediaType !== undefined && !/^application\/[\w.-]+\+json$/.test(mediaType)) {
+		yield `its mediaType is '${mediaType}', but must be a kind of JSON such as application/merge-patch+json`;
+	}
+	for (const field of bracketFields) {
+		const place = knownFields(input?.json ?? {}).has(field) && placeOf(http, field);
+		if (place !== 'query' && !(place === 'body' && acceptsForms))
+			yield `\`brackets\` names '${field}', which is no field of its query or its form`;
+	}
+}
+
 /** Without its account, an attempt would escape the limit. */
 function* accountProblems(operation: Operation, http: HttpOperation): Iterable<string> {
 	const { limitAttemptsBy } = http;
@@ -119,10 +143,10 @@ function* responseProblems(
 	http: HttpOperation,
 ): Iterable<string> {
 	const { responseHeaderNames: names, responseBodyField, cookieField } = http;
-	const json = output?.json ?? {};
-	const fields = knownFields(json);
 	const bound = [...names.keys(), responseBodyField].filter(isDefined);
 	if (bound.length === 0) return;
+	const json = output?.json ?? {};
+	const fields = knownFields(json);
 	if (streaming) yield 'streaming results cannot have `responseHeaders` or `responseBody`';
 	for (const field of bound) {
 		if (!fields.has(field)) yield `\`http\` binds the field '${field}', which its output lacks`;

@@ -36,6 +36,7 @@ export interface Operation {
 	readonly streaming: boolean;
 	readonly errors: ReadonlyMap<string, DeclaredErrorType>;
 	readonly http: HttpOperation | undefined;
+	/** `public`, or the required scopes with spaces between them. */
 	readonly auth: string | undefined;
 	/** `undefined` for the limit `callTimeoutMs` of the calling process. */
 	readonly timeoutMs: number | undefined;
@@ -72,6 +73,10 @@ export interface HttpOperation {
 	/** The place of the fields that the binding does not name. */
 	readonly otherFields: 'query' | 'body';
 	readonly acceptsForms: boolean;
+	/** The fields of the query or the form that are written with brackets. */
+	readonly bracketFields?: readonly string[] | undefined;
+	/** The `Content-Type` of a JSON body for an external API, if it is not the usual one. */
+	readonly mediaType?: string | undefined;
 	/** The names of response headers, by field of the output. */
 	readonly responseHeaderNames: ReadonlyMap<string, string>;
 	/** The field of the output that is the whole body. */
@@ -126,6 +131,8 @@ const bindingKeys = [
 	'headers',
 	'body',
 	'form',
+	'brackets',
+	'mediaType',
 	'status',
 	'responseHeaders',
 	'responseBody',
@@ -178,7 +185,9 @@ function compileOperation(
 	const { timeoutMs = streaming ? Number.POSITIVE_INFINITY : undefined } = given;
 	if (timeoutMs !== undefined && (!streaming || timeoutMs !== Infinity))
 		checkRange(address, 'timeoutMs', timeoutMs, 1, 3_600_000, false);
-	if (given.auth !== undefined && !/^[\x21\x23-\x5b\x5d-\x7e]{1,255}$/.test(given.auth)) {
+	const scopes = [given.auth ?? 'public'].flat();
+	const isMixed = scopes.length > 1 ? scopes.includes('public') : scopes.length === 0;
+	if (isMixed || !scopes.every((scope) => /^[!#-[\]-~]{1,255}$/.test(scope))) {
 		reject(address, `auth is '${given.auth}', but must be 'public' or a scope (RFC 6749, 3.3)`);
 	}
 	const input = given.input && compileSchema(address, 'input', given.input);
@@ -200,7 +209,7 @@ function compileOperation(
 		streaming,
 		errors: compileErrors(address, given.errors ?? {}),
 		http: compileHttp(address, kind, contract, given, { input, output }),
-		auth: given.auth,
+		auth: given.auth && scopes.join(' '),
 		slo: given.slo,
 		timeoutMs,
 		deprecated: given.deprecated && checkedDeprecation(address, given.deprecated),
@@ -294,6 +303,8 @@ function compileHttp(
 		bodyField: binding.body,
 		otherFields: method === 'GET' || binding.body !== undefined ? 'query' : 'body',
 		acceptsForms: Boolean(binding.form),
+		bracketFields: binding.brackets,
+		mediaType: binding.mediaType,
 		responseHeaderNames: namesOf(binding.responseHeaders),
 		responseBodyField: binding.responseBody,
 		status,

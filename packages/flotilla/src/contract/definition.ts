@@ -55,6 +55,13 @@ export interface HttpBinding {
 	 */
 	readonly form?: boolean | 'preferred';
 	/**
+	 * Fields of the query or the form whose objects and lists are written with brackets: `filter[owner]=ada`, `items[0][price]=7`,
+	 * `expand[]=lines`. OpenAPI calls this style `deepObject`.
+	 */
+	readonly brackets?: readonly string[];
+	/** The `Content-Type` with which calls of an external API send a JSON body: `application/merge-patch+json`. */
+	readonly mediaType?: `application/${string}+json`;
+	/**
 	 * The status of a successful response: 200 to 299, or a redirect (301, 302, 303, 307, 308) with `Location` among its
 	 * `responseHeaders`. Default: 200, or 204 without an output.
 	 */
@@ -125,8 +132,8 @@ export interface OperationDefinition {
 	readonly http?: HttpRoute | HttpBinding;
 	/** The name of its gRPC method, if that is not its own name with a capital letter. */
 	readonly grpc?: { readonly method: string };
-	/** The permitted callers: `public`, or principals with this scope. Required when there is an `http` binding. */
-	readonly auth?: string;
+	/** The permitted callers: `public`, or principals with this scope, or with all scopes of a list. Required when there is an `http` binding. */
+	readonly auth?: string | readonly [string, ...string[]];
 	/** The default timeout of callers, 1 to 3_600_000 ms. By default the limit `callTimeoutMs`, and none for streams. */
 	readonly timeoutMs?: number;
 	/**

@@ -1,3 +1,5 @@
+import { fnv1a } from './fnv1a.ts';
+
 /** A place where requests carry their token. */
 export type TokenSource =
 	| {
@@ -58,3 +60,11 @@ export function tokenSourcesOf({ credentials }: HttpShape): NonNullable<HttpShap
  * get. Scripts in a browser cannot read a redirect, and a formatted error does not say whether the request took effect.
  */
 export const contractMediaType = 'application/vnd.flotilla+json';
+
+/**
+ * The parameter of `contractMediaType` by which a client names the route that it means, such as `/v1/files/{id}`. The gateway
+ * rejects the request if a value of a field has led it to another route. Unlike a header, it costs a browser no preflight.
+ */
+export function routeTagOf(path: string): string {
+	return `;route=${fnv1a(path.replaceAll(/\{[^}]+\}/g, '{}'))}`;
+}

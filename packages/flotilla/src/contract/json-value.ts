@@ -76,8 +76,10 @@ function isExactArray(values: readonly unknown[], depth: number): boolean {
  * Copies a value as JSON text would carry it, or returns the reason why that is impossible. Rejects
  * values that JSON would change silently, such as an instance of a class. Omits fields that are
  * `undefined`; -0 becomes 0.
+ *
+ * @param isBare Whether the copies of objects have no prototype.
  */
-export function copyJson(value: unknown, depth = 0): unknown {
+export function copyJson(value: unknown, depth = 0, isBare = false): unknown {
 	switch (typeof value) {
 		case 'string': {
 			const problem = textProblem(value);
@@ -90,7 +92,9 @@ export function copyJson(value: unknown, depth = 0): unknown {
 		case 'object':
 			if (value === null) return value;
 			if (depth > jsonDepth) return new NotJson(`nested deeper than ${jsonDepth}`);
-			return Array.isArray(value) ? copyArray(value, depth + 1) : copyObject(value, depth + 1);
+			return Array.isArray(value)
+				? copyArray(value, depth + 1, isBare)
+				: copyObject(value, depth + 1, isBare);
 		case 'undefined':
 			return new NotJson('undefined is not JSON');
 		default:
@@ -98,29 +102,37 @@ export function copyJson(value: unknown, depth = 0): unknown {
 	}
 }
 
-function copyArray(values: readonly unknown[], depth: number): unknown[] | NotJson {
+function copyArray(
+	values: readonly unknown[],
+	depth: number,
+	isBare: boolean,
+): unknown[] | NotJson {
 	const copies: unknown[] = [];
 	for (let index = 0; index < values.length; index++) {
-		const copy = copyJson(values[index], depth);
+		const copy = copyJson(values[index], depth, isBare);
 		if (copy instanceof NotJson) return copy.under(index);
 		copies.push(copy);
 	}
 	return copies;
 }
 
-function copyObject(source: object, depth: number): Record<string, unknown> | NotJson {
+function copyObject(
+	source: object,
+	depth: number,
+	isBare: boolean,
+): Record<string, unknown> | NotJson {
 	const prototype: unknown = Object.getPrototypeOf(source);
 	// Not compared with `Object.prototype`, because another realm has its own.
 	if (prototype !== null && Object.getPrototypeOf(prototype) !== null) {
 		return new NotJson('an instance of a class is not JSON');
 	}
-	const copies: Record<string, unknown> = {};
+	const copies: Record<string, unknown> = isBare ? Object.create(null) : {};
 	for (const key of Object.keys(source)) {
 		// Assigning to `__proto__` would change the prototype of the copy.
 		if (key === '__proto__') return new NotJson('this key is not allowed').under(key);
 		const value = (source as Record<string, unknown>)[key];
 		if (value === undefined) continue;
-		const copy = copyJson(value, depth);
+		const copy = copyJson(value, depth, isBare);
 		if (copy instanceof NotJson) return copy.under(key);
 		copies[key] = copy;
 	}

@@ -1,6 +1,7 @@
 import type { Operation } from './compile-operations.ts';
 import type { Contract } from './contract.ts';
 import { type TokenSource, tokenSourcesOf } from './http-shape.ts';
+import { scopesOf } from './scopes.ts';
 
 /** The sources of the contracts that have operations for outside callers, without repetitions. */
 export function tokenSourcesOfAll(contracts: readonly Contract[]): readonly TokenSource[] {
@@ -21,7 +22,7 @@ export function securitySchemesOf(contracts: readonly Contract[]): unknown {
 /** The member `security` of an operation: any one of its sources suffices. */
 export function securityOf({ auth, http }: Operation): unknown {
 	if (auth === 'public') return [];
-	return tokenSourcesOf(http?.shape ?? {}).map((source) => ({ [nameOf(source)]: [auth] }));
+	return tokenSourcesOf(http?.shape ?? {}).map((source) => ({ [nameOf(source)]: scopesOf(auth) }));
 }
 
 /** `bearer`, `header.x-token`, `cookie.session` */

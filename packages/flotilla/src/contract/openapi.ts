@@ -119,14 +119,20 @@ function describeOperation(
 }
 
 function requestBodyOf(
-	{ acceptsForms, bodyField }: HttpOperation,
+	{ acceptsForms, bodyField, mediaType, bracketFields = [] }: HttpOperation,
 	schema: JsonSchema,
 	required: boolean,
 ): object {
 	const forms = acceptsForms ? ['application/x-www-form-urlencoded', 'multipart/form-data'] : [];
+	const encoding = Object.fromEntries(bracketFields.map((field) => [field, deepObject]));
+	const ofForms = bracketFields.length > 0 ? { schema, encoding } : { schema };
 	return {
 		required,
-		content: Object.fromEntries(['application/json', ...forms].map((type) => [type, { schema }])),
+		content: {
+			'application/json': { schema },
+			...(mediaType !== undefined && { [mediaType]: { schema } }),
+			...Object.fromEntries(forms.map((type) => [type, ofForms])),
+		},
 		...(bodyField !== undefined && { 'x-field': bodyField }),
 	};
 }
@@ -143,6 +149,7 @@ function formattedErrors(schema: JsonSchema): object {
 	};
 }
 
+const deepObject = { style: 'deepObject', explode: true } as const;
 const noFields: ReadonlyMap<string, KnownField> = new Map();
 
 function parametersOf(
@@ -161,6 +168,7 @@ function parametersOf(
 			name,
 			in: place,
 			required: place === 'path' || required,
+			...(http.bracketFields?.includes(field) && deepObject),
 			schema: adopt(oneSchema(schemas)),
 			...((place === 'header' || name !== field) && { 'x-field': field }),
 		});

@@ -1,6 +1,6 @@
 import type { StandardJSONSchemaV1, StandardSchemaV1 } from '@standard-schema/spec';
 import { copyJson, isExactJson, issuePath, NotJson } from './json-value.ts';
-import { copiesObjects, lacksConversions } from './zod-schema.ts';
+import { copiesObjects } from './zod-schema.ts';
 
 /**
  * Any Standard Schema (zod, valibot, ArkType, ...). Producers give, and the wire carries, the schema's
@@ -34,8 +34,6 @@ export interface WireSchema {
 	readonly json: JsonSchema;
 	/** Whether the output form differs from the input form, as with codecs and defaults. */
 	readonly transforms: boolean;
-	/** Whether it may change a value although both forms have one type: euros to cents, for example. */
-	readonly mayConvert: boolean;
 	/**
 	 * Validates and copies a value. The result shares no object with the argument, whatever the
 	 * validator does.
@@ -51,13 +49,19 @@ export interface WireSchema {
 export function wireSchema(schema: Schema): WireSchema {
 	const json = jsonSchemaOf(schema);
 	const { validate, vendor } = schema['~standard'];
-	// Validators of other libraries may return their argument.
-	const copies = vendor === 'zod' && copiesObjects(schema);
+	const text = JSON.stringify(json);
+	// In place of an absent field such as `valueOf`, a validator would find the member that objects inherit.
+	const isBare = RegExp(`"(${Object.getOwnPropertyNames(Object.prototype).join('|')})":`).test(
+		text,
+	);
+	let copies: boolean | undefined;
 	const check = (value: unknown): Checked | Promise<Checked> => {
 		let input = value;
+		// Validators of other libraries may return their argument.
+		copies ??= !isBare && vendor === 'zod' && copiesObjects(schema);
 		// Convert as the wire would, so that the schema always sees the same value.
 		if (value !== undefined && !(copies && isExactJson(value))) {
-			input = copyJson(value);
+			input = copyJson(value, 0, isBare);
 			if (input instanceof NotJson) {
 				return { issues: [{ path: input.path, message: input.reason }] };
 			}
@@ -67,12 +71,11 @@ export function wireSchema(schema: Schema): WireSchema {
 	};
 	// The output form costs as much as all the rest, and few schemas are asked for it. But it calls the
 	// functions of defaults, which may draw randomness: they must not run within a later call.
-	let known = JSON.stringify(json).includes('"default":') ? transforms(schema, json) : undefined;
+	let known = text.includes('"default":') ? transforms(schema, json) : undefined;
 	return {
 		schema,
 		json,
 		check,
-		mayConvert: !lacksConversions(schema),
 		get transforms() {
 			known ??= transforms(schema, json);
 			return known;

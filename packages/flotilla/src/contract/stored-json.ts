@@ -1,6 +1,7 @@
 import type { Limits } from '../limits.ts';
 import type { WireSchema } from './schema.ts';
-import { isFixedPoint, wireForm } from './wire-form.ts';
+import { checkWhole } from './union-values.ts';
+import { storedForm } from './wire-form.ts';
 
 /**
  * Validates a value that a transaction stores, and turns it into JSON in wire form.
@@ -14,7 +15,7 @@ export function storedJson<Limit extends keyof Limits>(
 	limits: Pick<Limits, Limit>,
 	limit: Limit,
 ): { readonly json: string; readonly value: unknown } | { readonly problem: string } {
-	const checked = schema.check(value);
+	const checked = checkWhole(schema, value);
 	if (checked instanceof Promise) {
 		checked.catch(() => {});
 		return { problem: 'its schema validates asynchronously' };
@@ -23,11 +24,7 @@ export function storedJson<Limit extends keyof Limits>(
 		const [first] = checked.issues;
 		return { problem: `${first?.path || 'its data'}: ${first?.message}` };
 	}
-	// A default may be a time or a random id, so it is stored: each consumer and each attempt must get the same value.
-	const keepsDefaults = schema.transforms && isFixedPoint(schema, checked.value);
-	const json = JSON.stringify(
-		keepsDefaults ? checked.value : wireForm(schema, value, checked.value),
-	);
+	const json = JSON.stringify(storedForm(schema, value, checked.value));
 	if (json.length > limits[limit])
 		return {
 			problem: `its data has ${json.length} characters, more than ${limits[limit]} (limit '${limit}')`,

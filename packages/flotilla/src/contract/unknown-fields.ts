@@ -74,27 +74,31 @@ export function itemSchemas(schemas: readonly unknown[], root: JsonSchema): read
 		.flatMap(({ prefix, items }) => [...prefix, items]);
 }
 
+/** The schemas of a field of the objects that a schema allows. */
+export function keySchemas(
+	schemas: readonly unknown[],
+	root: JsonSchema,
+	key: string,
+): readonly unknown[] {
+	return schemasOfKey(
+		leavesOfAll(schemas, root).filter(({ types }) => types.includes('object')),
+		key,
+	);
+}
+
 /** A schema without branches and references. */
-interface Leaf {
+export interface Leaf {
+	readonly json: JsonSchema;
 	readonly types: readonly string[];
-	/** Whether it has no rules for the fields of an object, as a bare `{ "type": "object" }`. */
-	readonly open: boolean;
-	readonly fields: ReadonlyMap<string, unknown>;
-	readonly patterns: readonly (readonly [RegExp, unknown])[];
-	/** The schema of further fields; `undefined` when none are allowed. */
-	readonly rest: unknown;
 	/** The schemas of the first items of an array, by position. */
 	readonly prefix: readonly unknown[];
 	/** The schema of the other items. */
 	readonly items: unknown;
 }
 
-const anything: Leaf = {
+export const anything: Leaf = {
+	json: {},
 	types: ['array', 'object'],
-	open: true,
-	fields: new Map(),
-	patterns: [],
-	rest: true,
 	prefix: [],
 	items: true,
 };
@@ -167,9 +171,9 @@ class Plan {
 		const strict = leaves.includes(anything) ? [] : leaves;
 		const objects = strict.filter(({ types }) => types.includes('object'));
 		this.#plans = plans;
-		this.#objects = objects.some(({ open }) => open) ? [] : objects;
+		this.#objects = objects.some(isOpen) ? [] : objects;
 		this.#arrays = strict.filter(({ types }) => types.includes('array'));
-		this.#hasPatterns = objects.some(({ patterns }) => patterns.length > 0);
+		this.#hasPatterns = objects.some(({ json }) => json.patternProperties !== undefined);
 		this.#prefixLength = Math.max(0, ...this.#arrays.map(({ prefix }) => prefix.length));
 	}
 
@@ -215,11 +219,10 @@ class Plan {
 
 	/** Returns `undefined` for an unknown field. */
 	#planField(key: string): Plan | undefined {
-		const isNamed = this.#objects.some(({ fields }) => fields.has(key));
+		const isNamed = this.#objects.some(({ json }) => Object.hasOwn(json.properties ?? {}, key));
 		const isRest = !isNamed && !this.#hasPatterns;
 		if (isRest && this.#rest !== undefined) return this.#rest;
-		const schemas: unknown[] = [];
-		for (const leaf of this.#objects) pushSchemasOfKey(leaf, key, schemas);
+		const schemas = schemasOfKey(this.#objects, key);
 		if (schemas.length === 0) return undefined;
 		const plan = this.#plans.of(schemas);
 		if (isNamed) this.#fields.set(key, plan);
@@ -235,16 +238,34 @@ function pointersOf(findings: readonly Finding[], parent: string): string[] {
 	});
 }
 
-function pushSchemasOfKey(leaf: Leaf, key: string, schemas: unknown[]): void {
-	const before = schemas.length;
-	if (leaf.fields.has(key)) schemas.push(leaf.fields.get(key));
-	for (const [pattern, schema] of leaf.patterns) {
-		if (pattern.test(key)) schemas.push(schema);
+/** The schemas of a field in objects of these kinds; none if it is unknown to all. */
+export function schemasOfKey(objects: readonly Leaf[], key: string): readonly unknown[] {
+	const schemas: unknown[] = [];
+	for (const leaf of objects) {
+		if (isOpen(leaf)) schemas.push(true);
+		else pushSchemasOfKey(leaf, key, schemas);
 	}
-	if (schemas.length === before && leaf.rest !== undefined) schemas.push(leaf.rest);
+	return schemas;
 }
 
-function leavesOfAll(schemas: readonly unknown[], root: JsonSchema): readonly Leaf[] {
+/** Whether it has no rules for the fields of an object, as a bare `{ "type": "object" }`. */
+function isOpen({ json }: Leaf): boolean {
+	return (json.properties ?? json.patternProperties ?? json.additionalProperties) === undefined;
+}
+
+function pushSchemasOfKey({ json }: Leaf, key: string, schemas: unknown[]): void {
+	const { properties = {}, patternProperties = {}, additionalProperties = false } = json;
+	const before = schemas.length;
+	if (Object.hasOwn(properties as JsonSchema, key)) schemas.push((properties as JsonSchema)[key]);
+	for (const [pattern, schema] of Object.entries(patternProperties as JsonSchema)) {
+		if (new RegExp(pattern, 'u').test(key)) schemas.push(schema);
+	}
+	if (schemas.length === before && additionalProperties !== false)
+		schemas.push(additionalProperties);
+}
+
+/** The schemas without their branches and references. */
+export function leavesOfAll(schemas: readonly unknown[], root: JsonSchema): readonly Leaf[] {
 	return schemas.length === 1
 		? leavesOf(schemas[0], root)
 		: schemas.flatMap((schema) => leavesOf(schema, root));
@@ -286,15 +307,10 @@ function isPattern(schema: unknown): boolean {
 }
 
 function leafOf(node: JsonSchema): Leaf {
-	const { properties, patternProperties, additionalProperties, prefixItems, items } = node;
+	const { prefixItems, items } = node;
 	return {
+		json: node,
 		types: typesOf(node),
-		open: [properties, patternProperties, additionalProperties].every((part) => part === undefined),
-		fields: new Map(Object.entries((properties ?? {}) as JsonSchema)),
-		patterns: Object.entries((patternProperties ?? {}) as JsonSchema).map(
-			([pattern, schema]) => [new RegExp(pattern, 'u'), schema] as const,
-		),
-		rest: additionalProperties === false ? undefined : additionalProperties,
 		prefix: (prefixItems ?? []) as readonly unknown[],
 		items: items ?? true,
 	};

@@ -1,7 +1,11 @@
 import { copyJson } from './json-value.ts';
 import type { JsonSchema, WireSchema } from './schema.ts';
 import { checkNow, unescaped } from './schema.ts';
+import { foreignFields } from './union-values.ts';
 import { unknownFields } from './unknown-fields.ts';
+import { lacksConversions } from './zod-schema.ts';
+
+const converting = new WeakMap<WireSchema, boolean>();
 
 /**
  * Prepares a result for a consumer that does not validate, such as a browser: JSON without fields that
@@ -11,8 +15,21 @@ import { unknownFields } from './unknown-fields.ts';
  * @param checked The output of the schema; equal to `given` where the schema transforms nothing.
  */
 export function wireForm(schema: WireSchema, given: unknown, checked: unknown): unknown {
-	const differs = schema.transforms || (schema.mayConvert && !isFixedPoint(schema, checked));
+	const differs = schema.transforms || (mayConvert(schema) && !isFixedPoint(schema, checked));
 	return differs ? withoutUnknownFields(schema.json, given) : checked;
+}
+
+/** Like `wireForm`, with the defaults. One may be a time or a random id, and each reader of a stored value must get the same. */
+export function storedForm(schema: WireSchema, given: unknown, checked: unknown): unknown {
+	return schema.transforms && isFixedPoint(schema, checked)
+		? checked
+		: wireForm(schema, given, checked);
+}
+
+/** Whether a schema may change a value although both forms have one type: euros to cents, for example. */
+function mayConvert(schema: WireSchema): boolean {
+	if (!converting.has(schema)) converting.set(schema, !lacksConversions(schema.schema));
+	return converting.get(schema) as boolean;
 }
 
 /** Whether a schema returns one of its outputs unchanged. Only then may a message carry it, because its consumer checks it again. */
@@ -28,11 +45,16 @@ export function isFixedPoint(schema: WireSchema, checked: unknown): boolean {
 
 function withoutUnknownFields(json: JsonSchema, value: unknown): unknown {
 	const copy = copyJson(value);
-	for (const pointer of unknownFields(json, copy)) {
+	deleteFields(copy, unknownFields(json, copy));
+	deleteFields(copy, foreignFields(json, copy));
+	return copy;
+}
+
+function deleteFields(copy: unknown, pointers: readonly string[]): void {
+	for (const pointer of pointers) {
 		const keys = pointer.slice(1).split('/').map(unescaped);
 		const last = keys.pop() as string;
 		const holder = keys.reduce<unknown>((node, key) => (node as JsonSchema)[key], copy);
 		delete (holder as Record<string, unknown>)[last];
 	}
-	return copy;
 }

@@ -1,6 +1,6 @@
 /** The public description of zod 4 schemas; the platform does not depend on zod. */
-interface ZodSchema {
-	readonly _zod?: { readonly def?: ZodDefinition };
+export interface ZodSchema {
+	readonly _zod?: { readonly def?: ZodDefinition; readonly parent?: ZodSchema };
 }
 
 interface ZodDefinition {
@@ -16,6 +16,8 @@ interface ZodDefinition {
 	readonly right?: ZodSchema;
 	readonly innerType?: ZodSchema;
 	readonly in?: ZodSchema;
+	readonly out?: ZodSchema;
+	readonly keyType?: ZodSchema;
 	readonly getter?: () => ZodSchema;
 	readonly checks?: readonly ZodSchema[];
 	readonly check?: string;
@@ -97,6 +99,18 @@ function partsOf(definition: ZodDefinition): readonly unknown[] | undefined {
 		default:
 			return undefined;
 	}
+}
+
+/** All schemas directly within one, of any kind. */
+export function innerSchemasOf(schema: ZodSchema): readonly ZodSchema[] {
+	const definition = schema._zod?.def;
+	if (definition === undefined) return [];
+	const { shape = {}, items = [], options = [], getter } = definition;
+	const single = [
+		...(['catchall', 'element', 'rest', 'keyType', 'valueType'] as const),
+		...(['left', 'right', 'innerType', 'in', 'out'] as const),
+	].flatMap((key) => definition[key] ?? []);
+	return [...Object.values(shape), ...items, ...options, ...single, ...(getter ? [getter()] : [])];
 }
 
 function isNever(schema: ZodSchema): boolean {

@@ -1,3 +1,4 @@
+import { checkUnions } from '../contract/check-unions.ts';
 import type { EventType } from '../contract/compile-events.ts';
 import type { Contract } from '../contract/contract.ts';
 import type { OutputOf, Schema } from '../contract/schema.ts';
@@ -153,6 +154,7 @@ export function service(
 	if (options.database !== undefined)
 		checkDatabase(contract.name, options.database, options.migrations);
 	checkUpcasters(contract);
+	checkUnions(contract);
 	for (const { address, lane } of contract.operations.values()) checkLane(address, lane);
 	return {
 		'~flotilla': 'service',

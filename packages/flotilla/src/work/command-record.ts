@@ -2,7 +2,8 @@ import type { CallContext } from '../call/call-context.ts';
 import { failureOf, invalid } from '../call/failure.ts';
 import type { Operation } from '../contract/compile-operations.ts';
 import { DeclaredError, isDeclaredError } from '../contract/declared-error.ts';
-import { wireForm } from '../contract/wire-form.ts';
+import { checkWhole } from '../contract/union-values.ts';
+import { storedForm } from '../contract/wire-form.ts';
 import type { ErrorCode } from '../errors/error-table.ts';
 import { type Effect, FlotillaError } from '../errors/flotilla-error.ts';
 import { formatLimits } from '../host/format-limits.ts';
@@ -28,7 +29,7 @@ export async function recordOfResult(
 		throw new TypeError(`${address} returned the error '${result.code}': write \`throw\` instead.`);
 	}
 	if (output === undefined) return { inputDigest, outcome: succeeded, value: undefined };
-	const checked = await output.check(result);
+	const checked = await checkWhole(output, result);
 	if (checked.issues !== undefined) {
 		const isOfTransaction = call.command?.state === 'pending';
 		if (isOfTransaction && result === undefined) throw missingResult(call.operation);
@@ -36,7 +37,7 @@ export async function recordOfResult(
 		throw invalid('FLOTILLA_OUTPUT_INVALID', call.operation, what, checked.issues);
 	}
 	if (call.command !== undefined) call.command.checkedOutput = { value: checked.value };
-	const value = checkedLength(call.operation, wireForm(output, result, checked.value));
+	const value = checkedLength(call.operation, storedForm(output, result, checked.value));
 	return { inputDigest, outcome: succeeded, value };
 }
 

@@ -1,5 +1,6 @@
 import { type Contract, type ExternalApi, FlotillaError } from 'flotilla';
 import { rejectUnknownOptions } from 'flotilla/engine';
+import { checkHttp, checkUnions } from 'flotilla/gateway';
 import { z } from 'zod';
 import type { ExternalApiOptions, ExternalSettings } from './options.ts';
 
@@ -18,7 +19,8 @@ const Token = z.string().regex(/^[ -~]+$/, 'Expected printable ASCII');
  * Calls reject with a declared error, `FLOTILLA_EXTERNAL_REJECTED`, `FLOTILLA_EXTERNAL_FAILED`, `FLOTILLA_OUTPUT_INVALID`, or an
  * error of a deadline, the circuit breaker or the bulkhead.
  *
- * @throws {FlotillaError} `FLOTILLA_CONFIGURATION`: an option is unknown; `FLOTILLA_SERVICE_INVALID`: the contract has events.
+ * @throws {FlotillaError} `FLOTILLA_CONFIGURATION`: an option is unknown; `FLOTILLA_SERVICE_INVALID`: the contract has events;
+ *   `FLOTILLA_CONTRACT_INVALID`: a binding is invalid, or a union would drop a field.
  * @example
  * export default app('triage', [triage, externalApi(GitHub, { url: 'https://api.github.com' })]);
  */
@@ -36,6 +38,10 @@ export function externalApi(contract: Contract, options: ExternalApiOptions = {}
 	if (contract.events.size > 0) {
 		const message = `The contract '${contract.name}' has events, which an external API cannot deliver. Use an inbound connector for them.`;
 		throw new FlotillaError('FLOTILLA_SERVICE_INVALID', message);
+	}
+	checkUnions(contract);
+	for (const operation of contract.operations.values()) {
+		if (operation.http !== undefined) checkHttp(operation, operation.http);
 	}
 	return {
 		'~flotilla': 'external-api',

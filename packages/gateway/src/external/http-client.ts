@@ -1,7 +1,8 @@
+import { traversalOf } from '@flotilla/http';
 import { FlotillaError, type HttpBinding } from 'flotilla';
 import { serverEvents } from 'flotilla/client';
 import {
-	checkHttp,
+	bracketPairs,
 	definitionOf,
 	type ExternalClient,
 	type ExternalRequest,
@@ -21,8 +22,6 @@ export class HttpClient implements ExternalClient {
 
 	constructor(endpoint: Endpoint) {
 		this.#endpoint = endpoint;
-		for (const operation of endpoint.contract.operations.values())
-			checkHttp(operation, operation.http as HttpOperation);
 	}
 
 	async send(request: ExternalRequest): Promise<unknown> {
@@ -70,6 +69,14 @@ export class HttpClient implements ExternalClient {
 			headers: ofFields = [],
 			body: json = emptyBodyOf(operation, http),
 		} = httpRequestOf(operation, http, input, contract.operations.values());
+		// Some servers decode a path before they resolve its dots, so the id `a/../b` would reach another route.
+		const traversal = traversalOf(target);
+		if (traversal !== undefined) {
+			throw new FlotillaError(
+				'FLOTILLA_INPUT_INVALID',
+				`The input of ${operation.address} is invalid. ${traversal}`,
+			);
+		}
 		const isForm = (definitionOf(contract, operation).http as HttpBinding).form === 'preferred';
 		const body =
 			json !== undefined && isForm ? formOf(operation, JSON.parse(json)) : (json ?? null);
@@ -77,7 +84,7 @@ export class HttpClient implements ExternalClient {
 		for (const [name, value] of ofFields) headers.set(name, value);
 		if (!headers.has('accept')) headers.set('accept', accept);
 		if (typeof body === 'string' && !headers.has('content-type'))
-			headers.set('content-type', 'application/json');
+			headers.set('content-type', http.mediaType ?? 'application/json');
 		// A redirect could take the token to another server, or turn a command into a query.
 		const response = await fetch(url + target, {
 			method,
@@ -118,9 +125,14 @@ function emptyBodyOf({ input }: Operation, http: HttpOperation): string | undefi
 		: undefined;
 }
 
-function formOf({ address }: Operation, fields: object): URLSearchParams {
+function formOf(operation: Operation, fields: object): URLSearchParams {
+	const { address, http } = operation;
 	const form = new URLSearchParams();
 	for (const [name, value] of Object.entries(fields)) {
+		if (http?.bracketFields?.includes(name)) {
+			for (const pair of bracketPairs(operation, name, value)) form.append(...pair);
+			continue;
+		}
 		for (const item of [value].flat()) {
 			if (typeof item === 'object') {
 				throw new FlotillaError(

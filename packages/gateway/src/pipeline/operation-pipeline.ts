@@ -7,7 +7,7 @@ import type {
 	Operation,
 	TraceContext,
 } from 'flotilla/gateway';
-import { accountPathOf, admissionLimits } from 'flotilla/gateway';
+import { accountPathOf, admissionLimits, missingScope } from 'flotilla/gateway';
 import type { CallOrigin, Fleet } from 'flotilla/run';
 import type { Credentials, Sender } from '../credentials/credentials.ts';
 import type { Verifier } from '../credentials/verifier.ts';
@@ -360,8 +360,9 @@ async function accountIn(input: unknown, operation: Operation, field: string): P
 function checkScope(wanted: string, sender: Sender | undefined): void {
 	if (wanted === 'public') return;
 	if (sender === undefined) unauthenticated('The request has no valid credentials.');
-	if (sender.principal.scopes.includes(wanted)) return;
-	throw new FlotillaError('FLOTILLA_FORBIDDEN', `The principal lacks the scope '${wanted}'.`);
+	const missing = missingScope(wanted, sender.principal.scopes);
+	if (missing === undefined) return;
+	throw new FlotillaError('FLOTILLA_FORBIDDEN', `The principal lacks the scope '${missing}'.`);
 }
 
 /** The client may shorten the timeout of the contract. */

@@ -1,4 +1,5 @@
 import type { Operation } from 'flotilla/gateway';
+import { missingScope } from 'flotilla/gateway';
 import { getOrAdd } from '../kernel/collections.ts';
 import { textOf } from '../recording/recording.ts';
 import { isCancelled } from '../recording/values.ts';
@@ -102,7 +103,7 @@ export class Memory {
 	ownerOf(operation: Operation, input: unknown): string | undefined {
 		const ids = this.ids.ofInput(operation, input);
 		const isOwn = (entity: Entity): boolean =>
-			entity.principal?.scopes.includes(operation.auth ?? '') === true &&
+			missingScope(operation.auth ?? '', entity.principal?.scopes ?? []) === undefined &&
 			[...this.ids.ofEntity(entity)].some(([name, id]) => isKey(name) && ids.includes(id));
 		return this.entities.find(isOwn)?.principal?.subject;
 	}

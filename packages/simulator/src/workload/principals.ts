@@ -1,5 +1,6 @@
 import type { Principal } from 'flotilla';
 import type { Operation } from 'flotilla/gateway';
+import { scopesOf } from 'flotilla/gateway';
 import type { Choices } from './choices.ts';
 import type { Entity } from './entity.ts';
 
@@ -62,7 +63,7 @@ export class Principals {
 		const choices = this.#choices;
 		const { address, auth } = operation;
 		if (registersUsers(operation) || (auth === 'public' && choices.chance(0.3))) return undefined;
-		const scopes = auth === undefined || auth === 'public' ? [] : [auth];
+		const scopes = scopesOf(auth);
 		const all = this.#given ?? this.#tenants.flatMap((one) => this.#madeUp(one, scopes));
 		const allowed = all.filter((one) => scopes.every((scope) => one.scopes.includes(scope)));
 		const colleagues = allowed.filter((one) => one.tenant === tenant);

@@ -29,6 +29,7 @@ export function lockBinding(http: HttpOperation): LockedBinding {
 	const output = placesOf(http.responseHeaderNames, http.responseBodyField);
 	const accepts: string[] = LENIENCIES.filter((key) => shape[key] === 'ignore');
 	if (http.acceptsForms) accepts.push('forms');
+	for (const field of http.bracketFields ?? []) accepts.push(`brackets in '${field}'`);
 	return {
 		...(versionHeader && {
 			versionHeader: `${versionHeader[0].toLowerCase()}: ${versionHeader[1]}`,

@@ -1,4 +1,5 @@
 import type { Operation } from 'flotilla/gateway';
+import { missingScope } from 'flotilla/gateway';
 import { droppedFieldsOf } from '../dropped-fields.ts';
 import type { Schema } from '../literals.ts';
 import { problemOf, type Target } from '../targets.ts';
@@ -15,7 +16,7 @@ export function mismatchOf(
 	sourceOf: (link: CallLink) => Operation | undefined,
 ): string | undefined {
 	const { auth = 'public' } = target.operation;
-	if (auth !== 'public' && !principal?.scopes?.includes(auth))
+	if (auth !== 'public' && missingScope(auth, principal?.scopes ?? []) !== undefined)
 		return `its principal lacks the scope '${auth}'`;
 	for (const link of links) {
 		const source = sourceOf(link);

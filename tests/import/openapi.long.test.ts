@@ -29,26 +29,28 @@ const key = { 'x-key': 's:ada' };
 test('the module compiles, and lists what it lacks', () => {
 	project.compile();
 	const expected = [
-		/an object: list-pets.filter/,
 		/HEAD: HEAD \/pets/,
 		/image\/png: upload/,
-		/"old" in change/,
-		/`uniqueItems` is not checked: Pet.toys/,
+		/"old" in listPets/,
+		/In responses, the rule `uniqueItems` is not checked: Pet.toys/,
 	];
 	for (const note of expected) assert.match(notes, note);
 });
 
 test('parameters and response headers keep their names', async () => {
 	respond = (response) => response.setHeader('x-total', 7).end('[]');
-	const { json, headers } = await send('GET /api/v3/pets?page[size]=1&tag=a&tag=b');
+	const { json, headers } = await send('GET /api/v3/pets?page[size]=1&tag=a&tag=b&filter[a]=c');
 	assert.deepEqual([json, headers.get('x-total')], [[], '7']);
-	assert.equal(requests.at(-1)?.line, 'GET /api/v3/pets?page%5Bsize%5D=1&tag=a&tag=b');
+	assert.equal(
+		requests.at(-1)?.line,
+		'GET /api/v3/pets?page%5Bsize%5D=1&tag=a&tag=b&filter%5Ba%5D=c',
+	);
 	assert.equal((await send('GET /api/v3/pets?page[size]=0')).status, 422);
 });
 
 test('a value keeps the fields of its alternative, although an earlier one matches', async () => {
 	const dog = { name: 'Rex', barks: true, mother: { name: 'Ida', barks: false, mother: null } };
-	respond = (response) => response.end(requests.at(-1)?.body);
+	respond = (response) => response.end(requests.at(-1)?.body.replaceAll('{', '{"id":7,'));
 	assert.equal((await send('POST /api/v3/pets', dog)).status, 401);
 	assert.partialDeepStrictEqual(await send('POST /api/v3/pets', dog, key), {
 		status: 201,
@@ -162,7 +164,7 @@ paths:
 	assert.equal(operations.get('purge')?.auth, 'scheme:adminKey');
 });
 
-test('a list that is sent in another way than the document says is listed', async () => {
+test('a list is sent in the way that the document says', async () => {
 	const text = `
 openapi: 3.0.3
 paths:
@@ -175,9 +177,20 @@ paths:
             schema: { properties: { scopes: *list } }
             encoding: { scopes: { explode: false } }
       responses: { 204: {} }`;
-	const { notes } = await project.import('lists.ts', project.write('lists.yaml', text));
-	assert.match(notes, /without brackets.*expand/);
-	assert.match(notes, /`encoding` of a form is ignored.*scopes/);
+	const imported = await project.import('lists.ts', project.write('lists.yaml', text), {
+		auth: 'public',
+	});
+	const Lists = contract('behind', imported.contract.definition);
+	await using lists = await openApp(
+		app('lists', [forwarding(imported.contract, Lists, () => {}), externalApi(Lists, { url })]),
+	);
+	respond = (response) => response.writeHead(204).end();
+	await lists.send('POST /a?expand[]=x&expand[]=y', new URLSearchParams({ scopes: 'a,b' }));
+	const { line = '', body } = requests.at(-1) ?? {};
+	assert.deepEqual(
+		[decodeURIComponent(line), body],
+		['POST /a?expand[0]=x&expand[1]=y', 'scopes=a%2Cb'],
+	);
 });
 
 let documents = 0;

@@ -25,7 +25,7 @@ const {
 	contract: Kinds,
 	notes,
 	source,
-} = await project.import('kinds.ts', fileNamed('kinds.proto'));
+} = await project.import('kinds.ts', fileNamed('kinds.proto'), { auth: 'public' });
 const definition = serviceIn(fileNamed('kinds.proto'), 'acme.kinds.v2.KindsService');
 const last: {
 	input?: Message;

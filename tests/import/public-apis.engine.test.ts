@@ -84,12 +84,13 @@ export const scenario: Scenario = async (world) => {
 
 test('the APIs of Google and GitHub', { skip }, async (t) => {
 	using project = openProject();
-	await project.import('pubsub.ts', files.pubsub, { only: ['GetTopic', 'Publish'] });
-	await project.import('firestore.ts', files.firestore, { only: ['RunQuery'] });
+	const auth = 'public';
+	await project.import('pubsub.ts', files.pubsub, { auth, only: ['GetTopic', 'Publish'] });
+	await project.import('firestore.ts', files.firestore, { auth, only: ['RunQuery'] });
 	const only = ['get-label', 'create-label', 'delete-label', 'list-labels-for-repo'].map(
 		(name) => `issues/${name}`,
 	);
-	await project.import('github.ts', files.github, { name: 'github', only });
+	await project.import('github.ts', files.github, { name: 'github', auth, only });
 	const publisher = serviceIn(files.pubsub, 'google.pubsub.v1.Publisher', [protos]);
 	await using gateway = await openApp((await project.load('served.ts', served)).default, {
 		grpc: true,

@@ -10,6 +10,7 @@ paths:
       parameters:
         - { name: 'page[size]', in: query, schema: { type: integer, default: 20, minimum: 0, exclusiveMinimum: true } }
         - { name: tag, in: query, schema: { type: array, items: { type: string } } }
+        - { name: age, in: query, schema: { type: integer, default: old } }
         - { name: filter, in: query, style: deepObject, schema: { type: object } }
       responses:
         200:

@@ -31,7 +31,10 @@ function addImport(contract: Command): void {
 			'--only <PATTERN...>',
 			'only these operation ids, tags, routes, services or methods; * matches anything',
 		)
-		.option('--auth <SCOPE>', 'the scope for operations whose security the file does not name')
+		.option(
+			'--auth <SCOPE>',
+			'public, or the scope for operations whose security the file does not name',
+		)
 		.option(
 			'-I, --include <DIRECTORY...>',
 			'further directories with files that FILE imports or refers to',

@@ -89,6 +89,7 @@ const hopeless: ReadonlySet<string> = new Set<ErrorCode>([
 	'FLOTILLA_FORBIDDEN',
 	'FLOTILLA_IDEMPOTENCY_KEY_REUSED',
 	'FLOTILLA_NONDETERMINISTIC_RETRY',
+	'FLOTILLA_EXTERNAL_IN_DOUBT',
 ]);
 
 /** The codes with which a version rejects the data of a newer one. */

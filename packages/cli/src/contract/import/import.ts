@@ -10,6 +10,9 @@ import { Selection } from './selection.ts';
 import { moduleSource } from './source/module-source.ts';
 import { usablePart } from './usable.ts';
 
+/** The scope of an operation whose callers nobody has chosen. No verifier grants it by chance. */
+const UNASSIGNED = 'unassigned';
+
 /** The options of `flotilla contract import`. */
 export interface ImportArguments {
 	readonly out?: string;
@@ -98,10 +101,10 @@ function withArguments(
 		if (scope === undefined) {
 			notes.add(
 				namesSecurity ? operation.name : name,
-				"Operations for which the file names no security are 'public'. Before you serve them, set `auth` or use --auth",
+				`Operations for which the file names no security need the scope '${UNASSIGNED}'. To serve them, set \`auth\` or use --auth`,
 			);
 		}
-		return { ...operation, settings: { ...operation.settings, auth: scope ?? 'public' } };
+		return { ...operation, settings: { ...operation.settings, auth: scope ?? UNASSIGNED } };
 	});
 	return { ...imported, name, operations };
 }

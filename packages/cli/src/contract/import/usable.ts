@@ -9,7 +9,7 @@ import {
 import { checkHttp } from 'flotilla/gateway';
 import type { ImportedContract, ImportedOperation } from './imported-api.ts';
 import { Inexpressible, type Notes } from './notes.ts';
-import { type Definitions, type SchemaNode, standalone } from './schemas/schema-node.ts';
+import type { Definitions, SchemaNode } from './schemas/schema-node.ts';
 
 /** Leaves out the operations that `contract()` or a gateway would reject, so that the written module loads. */
 export function usablePart(
@@ -18,9 +18,10 @@ export function usablePart(
 	notes: Notes,
 ): ImportedContract {
 	const routes = new Set<string>();
+	const $defs = Object.fromEntries(definitions);
 	const operations = imported.operations.flatMap((given) =>
 		notes.unlessInexpressible(given.name, () => {
-			const route = checkedRoute(imported, withoutWait(given), definitions);
+			const route = checkedRoute(imported, withoutWait(given), $defs);
 			if (route !== undefined && routes.has(route))
 				throw new Inexpressible('an earlier operation has the same route');
 			if (route !== undefined) routes.add(route);
@@ -46,12 +47,12 @@ function withoutWait(operation: ImportedOperation): ImportedOperation {
 function checkedRoute(
 	imported: ImportedContract,
 	operation: ImportedOperation,
-	definitions: Definitions,
+	$defs: object,
 ): string | undefined {
 	const { name, kind, isStreaming, settings } = operation;
 	if (settings.http === undefined) return undefined;
 	const [input, output] = [operation.input, operation.output].map(
-		(one) => one && schemaOf(one, definitions),
+		(one) => one && schemaOf(one, $defs),
 	);
 	const given = Object.entries({
 		...settings,
@@ -82,8 +83,9 @@ function checkedRoute(
 }
 
 /** A Standard Schema that only describes itself. */
-function schemaOf(node: SchemaNode, definitions: Definitions): Schema {
-	const json = standalone(node, definitions);
+function schemaOf(node: SchemaNode, $defs: object): Schema {
+	// References find inherited definitions, but `JSON.stringify` does not write the whole graph for each operation.
+	const json = { ...node, $defs: Object.create($defs) };
 	const standard = {
 		version: 1,
 		vendor: 'flotilla',

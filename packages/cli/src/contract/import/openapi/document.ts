@@ -98,6 +98,8 @@ export interface Source {
 	readonly notes: Notes;
 	/** Whether operations differ in their security schemes. */
 	readonly hasKindsOfCallers: boolean;
+	/** All of the document, also those that are not imported. */
+	readonly routes: readonly Route[];
 }
 
 /**

@@ -70,7 +70,7 @@ function readOperation(route: Route, basePath: string, source: Source): Imported
 		settings: {
 			description: summary,
 			http: hints.http ?? (`${method} ${path.slice(basePath.length)}` as HttpBinding['route']),
-			auth: authOf(route, source),
+			auth: authOf(route, { ...source, hasKindsOfCallers: false }),
 			timeoutMs: hints.timeoutMs,
 			...(kind === 'command' &&
 				(header === undefined ? { idempotent: true } : { deduplicatedBy: { header } })),

@@ -1,15 +1,17 @@
 import { camelCase, Names } from '../names.ts';
 import { Inexpressible } from '../notes.ts';
 import { hasRules } from '../schemas/keywords.ts';
-import type { SchemaNode } from '../schemas/schema-node.ts';
-import type { Parameter, Route, Source } from './document.ts';
-import { textKindOf } from './text-schema.ts';
+import { chainOf, excluding, type SchemaNode, withChecks } from '../schemas/schema-node.ts';
+import { jsonTypeIn, type Parameter, type Route, type Source } from './document.ts';
+import { valuesOfRivals } from './rival-routes.ts';
+import { separatedList, textKindOf } from './text-schema.ts';
 
 /** A parameter as a field of the input. */
 export interface BoundField extends Pick<Parameter, 'name' | 'in'> {
 	readonly field: string;
 	readonly isRequired: boolean;
 	readonly schema: SchemaNode;
+	readonly hasBrackets?: boolean;
 }
 
 /** The header by which a command is deduplicated, if it has one. */
@@ -19,8 +21,16 @@ export function idempotencyHeaderOf({ method, parameters }: Route): Parameter | 
 	);
 }
 
-export function readParameters(route: Route, source: Source): readonly BoundField[] {
-	const names = new Names(Object.getOwnPropertyNames(Object.prototype));
+/**
+ * @param taken Names that no field may have.
+ * @throws {Inexpressible} Even for an optional parameter: without its filter, an operation would do more than its caller has asked for.
+ */
+export function readParameters(
+	route: Route,
+	source: Source,
+	taken: readonly string[],
+): readonly BoundField[] {
+	const names = new Names([...Object.getOwnPropertyNames(Object.prototype), ...taken]);
 	// OpenAPI itself says that these headers are ignored.
 	const isIgnored = (one: Parameter): boolean =>
 		one.in === 'header' && /^(?:accept|content-type|authorization)$/i.test(one.name);
@@ -33,42 +43,97 @@ export function readParameters(route: Route, source: Source): readonly BoundFiel
 	const parameters = route.parameters.filter(
 		(one) => !isIgnored(one) && one !== idempotencyHeaderOf(route),
 	);
-	return parameters.flatMap((parameter) => {
-		const { name, description } = parameter;
-		const place = `${route.place}.${name}`;
-		const isRequired = parameter.required === true || parameter.in === 'path';
-		const read = (): BoundField => ({
-			name,
-			in: parameter.in,
-			isRequired,
-			schema: { ...readSchema(parameter, place, source), ...(description && { description }) },
+	return parameters
+		.flatMap((parameter) => readParameter(parameter, route, source))
+		.map((one) => ({
+			...one,
+			schema: source.schemas.variantOf(one.schema, 'parameter'),
 			field: names.take(
-				parameter.in !== 'header' && /^\w+$/.test(name) ? name : camelCase(name),
-				camelCase(`${name} ${parameter.in}`),
+				one.in !== 'header' && /^\w+$/.test(one.name) ? one.name : camelCase(one.name),
+				camelCase(`${one.name} ${one.in}`),
 			),
-		});
-		return isRequired ? read() : source.notes.unlessInexpressible(place, read);
-	});
+		}));
 }
 
-function readSchema(parameter: Parameter, place: string, { schemas, notes }: Source): SchemaNode {
-	const { schema = {}, content, style = 'form', explode = style === 'form' } = parameter;
-	if (!['path', 'query', 'header'].includes(parameter.in))
-		throw new Inexpressible(`a parameter cannot be in a ${parameter.in}`);
-	if (content === undefined && !hasRules(schema)) return { type: 'string' };
-	const node = schemas.read(schema, place);
+type Read = Omit<BoundField, 'field'>;
+
+function readParameter(parameter: Parameter, route: Route, source: Source): readonly Read[] {
+	const { name, in: place, description, style = place === 'query' ? 'form' : 'simple' } = parameter;
+	const { schema = {}, content, explode = style === 'form' } = parameter;
+	const { schemas, notes } = source;
+	const notePlace = `${route.place}.${name}`;
+	if (!['path', 'query', 'header'].includes(place))
+		throw new Inexpressible(`a parameter is in a ${place}`);
+	if (style === 'matrix' || style === 'label')
+		throw new Inexpressible(`a parameter has the style ${style}`);
+	const isRequired = parameter.required === true || place === 'path';
+	const bound = (node: SchemaNode, hasBrackets = false): readonly Read[] => {
+		const isText =
+			place === 'path' && schemas.alternativesOf(node).some(({ type }) => type === 'string');
+		const rivals = isText ? valuesOfRivals(route, name, source.routes) : [];
+		if (rivals.length > 0)
+			notes.add(notePlace, 'A value that would lead to another route is rejected');
+		const checked = withChecks(
+			node,
+			rivals.length > 0 ? [excluding('another route', ...rivals)] : [],
+		);
+		return [
+			{
+				name,
+				in: place,
+				isRequired,
+				hasBrackets,
+				schema: { ...checked, ...(description && { description }) },
+			},
+		];
+	};
+	if (content !== undefined) {
+		const type = jsonTypeIn(content);
+		const node = schemas.read(content[type ?? Object.keys(content)[0] ?? '']?.schema, notePlace);
+		if (type === undefined)
+			return bound(textKindOf(node, schemas) === 'scalar' ? node : { type: 'string' });
+		notes.add(notePlace, 'A parameter in JSON is a string, whose content is checked');
+		return bound(
+			withChecks({ type: 'string' }, [{ keyword: 'content', test: 'jsonText', schemas: [node] }]),
+		);
+	}
+	const node = hasRules(schema) ? schemas.read(schema, notePlace) : { type: 'string' };
 	const kind = textKindOf(node, schemas);
-	const isExploded = parameter.in === 'query' && (explode || style === 'deepObject');
-	if (content === undefined && kind === undefined && isExploded)
-		throw new Inexpressible('a query parameter cannot be an object');
-	if (kind === 'list' && style === 'deepObject')
-		notes.add(place, 'A list is sent and accepted as `name=a&name=b`, without brackets');
+	const isDeep = place === 'query' && style === 'deepObject';
+	if (isDeep && !name.includes('[')) return bound(node, true);
+	const isExploded = place === 'query' && (explode || isDeep);
+	if (kind === 'scalar' || (kind === 'list' && (isExploded || place === 'header')))
+		return bound(node);
+	if (kind === 'list') return bound(separatedList(node, style, notePlace, source));
+	if (isExploded && !isDeep) return fieldsAsParameters(node, isRequired, source);
+	throw new Inexpressible(`a parameter of the style ${style} is an object or a nested list`);
+}
+
+/** An object in the style `form` is a query parameter for each field. */
+function fieldsAsParameters(
+	node: SchemaNode,
+	isRequired: boolean,
+	{ schemas }: Source,
+): readonly Read[] {
+	const chain = chainOf(node, schemas.definitions);
+	const [{ properties, required = [], additionalProperties } = {}, other] =
+		schemas.alternativesOf(node);
+	const fields = Object.entries(properties ?? {});
 	const isPlain =
-		kind === 'scalar' || (kind === 'list' && (isExploded || parameter.in === 'header'));
-	if (isPlain && style !== 'matrix' && style !== 'label') return node;
-	notes.add(
-		place,
-		'A parameter with its own serialisation, such as a list with commas, is a string',
-	);
-	return { type: 'string' };
+		fields.length > 0 &&
+		other === undefined &&
+		!additionalProperties &&
+		(isRequired || required.length === 0) &&
+		chain.every(({ requestChecks, unchecked }) => !requestChecks && !unchecked) &&
+		fields.every(([, field]) => textKindOf(field, schemas));
+	if (!isPlain)
+		throw new Inexpressible(
+			'a query parameter without brackets is an object with nested, arbitrary or dependent fields',
+		);
+	return fields.map(([name, schema]) => ({
+		name,
+		in: 'query',
+		isRequired: required.includes(name),
+		schema,
+	}));
 }

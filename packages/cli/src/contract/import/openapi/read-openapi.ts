@@ -46,7 +46,13 @@ function readDocument(document: OpenApi, { notes, selection }: Reading): Importe
 	);
 	const isOwn = isExported(document, routes);
 	const schemas = new SchemaReader(document, { notes, isOwn });
-	const source = { document, notes, schemas, hasKindsOfCallers: hasKindsOfCallers(all, document) };
+	const source = {
+		document,
+		notes,
+		schemas,
+		routes: all,
+		hasKindsOfCallers: hasKindsOfCallers(all, document),
+	};
 	for (const name of Object.keys(document.webhooks ?? {})) {
 		if (selection.has(name)) notes.add(name, 'Left out, because webhooks are not supported');
 	}

@@ -89,7 +89,7 @@ function readResult(successes: readonly Listed[], place: string, source: Source)
 }
 
 function readStream(schema: unknown, place: string, { schemas }: Source): Result {
-	const output = schemas.read(schema, `${place}.output`);
+	const output = schemas.variantOf(schemas.read(schema, `${place}.output`), 'response');
 	if (schemas.alternativesOf(output).every(({ type }) => type === 'object'))
 		return { output, isStreaming: true, binding: {} };
 	throw new Inexpressible('the events of the response are not described as JSON objects');
@@ -109,7 +109,7 @@ function readBody(
 		if (!/^application\/json\s*(?:;|$)|^\*\/\*$/.test(one))
 			notes.add(place, `Responses are application/json, never ${one}`);
 	}
-	return schemas.read(content[type]?.schema, `${place}.output`);
+	return schemas.variantOf(schemas.read(content[type]?.schema, `${place}.output`), 'response');
 }
 
 function readHeaders(
@@ -152,6 +152,6 @@ function readError(
 	const data =
 		type === undefined
 			? { type: 'object' }
-			: schemas.read(content[type]?.schema, `${place}.${status}`);
+			: schemas.variantOf(schemas.read(content[type]?.schema, `${place}.${status}`), 'response');
 	return [code, { status: Number(status), data }];
 }

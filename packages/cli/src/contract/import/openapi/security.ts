@@ -1,4 +1,4 @@
-import type { TokenSource } from 'flotilla';
+import type { CommandDefinition, TokenSource } from 'flotilla';
 import { capitalized } from 'flotilla/gateway';
 import {
 	type OpenApi,
@@ -11,29 +11,49 @@ import {
 /** The scope for an operation that needs credentials, but names no scope. */
 const ANY_USER = 'user';
 
-/** Returns `undefined` if the document says nothing. */
-export function authOf(
-	{ security, place }: Route,
-	{ document, notes, hasKindsOfCallers }: Source,
-): string | undefined {
+/** Returns `undefined` if the document says nothing. Callers need the first alternative that has scopes. */
+export function authOf({ security, place }: Route, source: Source): CommandDefinition['auth'] {
+	const { document, notes, hasKindsOfCallers } = source;
 	const alternatives = security ?? document.security;
 	if (alternatives === undefined) return undefined;
 	if (isPublic(alternatives)) return 'public';
-	const scopes = scopesIn(alternatives);
-	if (scopes.length > 1 || alternatives.some((one) => Object.keys(one).length > 1))
-		notes.add(place, 'A service checks only one credential, and only the first of several scopes');
-	if (!lacksScope(alternatives)) {
-		if (hasKindsOfCallers)
-			notes.add(place, 'Only the scope is checked, not the security scheme that grants it');
-		return scopes[0];
-	}
-	// The verifier gets a token without its scheme. With one scope for all, that of a user would open what needs an admin's key.
-	const scope = hasKindsOfCallers ? scopeOfSchemes(alternatives) : ANY_USER;
-	notes.add(
-		place,
-		`An operation that needs credentials has the scope '${scope}', which your verifier must grant`,
+	const chosen = alternatives.find((one) => scopesIn([one]).length > 0);
+	const scopes = scopesIn(chosen ? [chosen] : []);
+	if (chosen && alternatives.some((one) => scopesIn([one]).join() !== scopes.join()))
+		notes.add(
+			place,
+			'A service allows only the first way of access that has scopes',
+		);
+	const accepted = alternatives.filter((one) =>
+		scopesIn([one]).every((scope) => scopes.includes(scope)),
 	);
-	return scope;
+	// The verifier gets a token without its scheme. With one scope for all, that of a user would open what needs an admin's key.
+	const isSchemeNeeded =
+		accepted.every((one) => Object.keys(one).length > 1) ||
+		(hasKindsOfCallers && (chosen === undefined || isGrantedByOthers(scopes, accepted, source)));
+	const own = isSchemeNeeded ? scopeOfSchemes(accepted) : chosen ? undefined : ANY_USER;
+	if (own !== undefined)
+		notes.add(
+			place,
+			`An operation that needs credentials has the scope '${own}', which your verifier must grant`,
+		);
+	const [first = ANY_USER, ...others] = own === undefined ? scopes : [own, ...scopes];
+	return others.length === 0 ? first : [first, ...others];
+}
+
+/** Whether a scheme that an operation does not accept has a scope of the same name. */
+function isGrantedByOthers(
+	scopes: readonly string[],
+	accepted: Alternatives,
+	{ document, routes }: Source,
+): boolean {
+	const schemes = accepted.flatMap(Object.keys);
+	return routes
+		.flatMap(({ security = document.security ?? [] }) => security.flatMap(Object.entries))
+		.some(
+			([scheme, others]) =>
+				!schemes.includes(scheme) && scopes.some((scope) => others.includes(scope)),
+		);
 }
 
 /** See `Source`. */
@@ -51,12 +71,10 @@ function isPublic(alternatives: Alternatives): boolean {
 	return alternatives.length === 0 || alternatives.some((one) => Object.keys(one).length === 0);
 }
 
+/** A scope may be called `public`, which `auth` reserves. */
 function scopesIn(alternatives: Alternatives): readonly string[] {
-	return [...new Set(alternatives.flatMap((one) => Object.values(one).flat()))];
-}
-
-function lacksScope(alternatives: Alternatives): boolean {
-	return (scopesIn(alternatives)[0] ?? 'public') === 'public';
+	const scopes = alternatives.flatMap((one) => Object.values(one).flat());
+	return [...new Set(scopes.map((scope) => (scope === 'public' ? 'scope:public' : scope)))];
 }
 
 /** Such as `scheme:adminKey`, `scheme:app+key` for both, and `scheme:cookie|token` for either. */
@@ -64,7 +82,7 @@ function scopeOfSchemes(alternatives: Alternatives): string {
 	const names = alternatives.map((one) =>
 		Object.keys(one).toSorted().map(encodeURIComponent).join('+'),
 	);
-	return `scheme:${names.toSorted().join('|')}`;
+	return `scheme:${[...new Set(names)].toSorted().join('|')}`;
 }
 
 /** The places of tokens, those that the routes use first. */

@@ -2,10 +2,12 @@
 import { z } from 'zod';
 import { type ImportedOperation, schemasOf } from '../imported-api.ts';
 import type { Notes } from '../notes.ts';
+import { keepHiddenFieldsOut } from './hidden-fields.ts';
 import {
 	alternativesOf,
 	type Definitions,
 	keyOf,
+	keysIn,
 	nodesIn,
 	type SchemaNode,
 	standalone,
@@ -24,16 +26,13 @@ export function adjustSchemas(
 		delete node.$ref;
 		notes.add(key, 'A schema is no longer one of its alternatives');
 	}
-	// First, because an optional field discriminates no union.
-	relaxOneWayFields(operations, definitions, notes);
-	const owners = [...definitions].map(([name, node]) => ({
-		name,
-		roots: [node] as readonly SchemaNode[],
-	}));
-	for (const { name, roots } of [
-		...owners,
+	const used = keysIn(operations.flatMap(schemasOf), definitions);
+	const owners = [
+		...used.map((name) => ({ name, roots: [definitions.get(name) ?? {}] })),
 		...operations.map((one) => ({ name: one.name, roots: schemasOf(one) })),
-	]) {
+	];
+	const ambiguous: SchemaNode[] = [];
+	for (const { name, roots } of owners) {
 		for (const node of nodesIn(roots)) {
 			if ('default' in node && !fitsDefault(node, definitions)) {
 				notes.add(
@@ -42,51 +41,19 @@ export function adjustSchemas(
 				);
 				delete node.default;
 			}
-			if (node.anyOf !== undefined && isAmbiguous(node, definitions)) {
+			if (node.anyOf === undefined || !isAmbiguous(node, definitions)) continue;
+			ambiguous.push(node);
+			if (!node.isExclusive)
 				notes.add(
 					name,
 					'A union without a discriminating field takes the first alternative that matches, and keeps unknown fields',
 				);
-				keepUnknownFields(node, definitions);
-			}
 		}
 	}
-}
-
-/** One schema may serve both directions, so a field of only one becomes optional. */
-function relaxOneWayFields(
-	operations: readonly ImportedOperation[],
-	definitions: Definitions,
-	notes: Notes,
-): void {
-	for (const [side, flag] of [
-		['input', 'readOnly'],
-		['output', 'writeOnly'],
-	] as const) {
-		for (const node of nodesIn(
-			operations.map((one) => one[side] ?? {}),
-			definitions,
-		)) {
-			const flagged = Object.keys(node.properties ?? {}).filter((name) =>
-				hasFlag(node.properties?.[name] ?? {}, flag, definitions),
-			);
-			for (const name of flagged)
-				notes.add(
-					`${node.id ?? side}.${name}`,
-					`${flag} is not enforced. The field is optional, and a service must ${side === 'input' ? 'ignore it in requests' : 'omit it from responses'}`,
-				);
-			if (node.required) node.required = node.required.filter((name) => !flagged.includes(name));
-		}
+	for (const node of nodesIn(ambiguous, definitions)) {
+		if (node.type === 'object') node.additionalProperties ??= {};
 	}
-}
-
-function hasFlag(node: SchemaNode, flag: string, definitions: Definitions): boolean {
-	const chain = new Set([node]);
-	for (const one of chain) {
-		const [only, other] = one.anyOf?.filter(({ type }) => type !== 'null') ?? [];
-		if (other === undefined) chain.add(only ?? definitions.get(keyOf(one) ?? '') ?? one);
-	}
-	return chain.values().some((one) => one[flag]);
+	keepHiddenFieldsOut([...nodesIn(owners.flatMap(({ roots }) => roots))], ambiguous, definitions);
 }
 
 function isOwnAlternative(node: SchemaNode, definitions: Definitions): boolean {
@@ -122,10 +89,4 @@ function isAmbiguous(union: SchemaNode, definitions: Definitions): boolean {
 		return !lists.includes(undefined) && new Set(lists.flat()).size === lists.flat().length;
 	};
 	return objects.length > 1 && !objects[0]?.required?.some(discriminates);
-}
-
-function keepUnknownFields(union: SchemaNode, definitions: Definitions): void {
-	for (const node of nodesIn([union], definitions)) {
-		if (node.type === 'object') node.additionalProperties ??= {};
-	}
 }

@@ -13,22 +13,8 @@ export const boundsOf: ReadonlyMap<unknown, readonly string[]> = new Map([
 	['null', []],
 ]);
 
-/** Rules for which zod has no counterpart. */
-export const uncheckedKeywords: readonly string[] = [
-	'not',
-	'if',
-	'contains',
-	'uniqueItems',
-	'minProperties',
-	'maxProperties',
-	'patternProperties',
-	'dependencies',
-	'dependentRequired',
-	'dependentSchemas',
-	'unevaluatedItems',
-	'unevaluatedProperties',
-	'$dynamicRef',
-];
+/** The keyword under which `merged` keeps the rules of an `allOf` that it cannot unite. */
+export const ALSO = 'allOf rules';
 
 const ANNOTATION =
 	/^(?:x-.*|\$comment|\$defs|\$id|\$schema|default|deprecated|description|discriminator|examples?|externalDocs|id|nullable|readOnly|title|writeOnly|xml)$/;
@@ -46,7 +32,7 @@ export function hasRules(schema: JsonSchema): boolean {
 
 /** Whether `properties` has every field that an object declares, so that dropping the others loses nothing. */
 export function listsAllFields(schema: JsonSchema): boolean {
-	const elsewhere = ['if', 'dependencies', 'dependentSchemas', 'unevaluatedProperties'];
+	const elsewhere = ['if', 'dependencies', 'dependentRequired', 'dependentSchemas', ALSO];
 	return schema.properties !== undefined && !elsewhere.some((keyword) => schema[keyword]);
 }
 
@@ -55,7 +41,7 @@ export function impliedType(schema: JsonSchema): string | undefined {
 	const has = (keywords: readonly string[]): boolean =>
 		keywords.some((keyword) => keyword in schema);
 	if (
-		has(['properties', 'additionalProperties', 'patternProperties']) ||
+		has(['properties', 'additionalProperties', 'patternProperties', 'propertyNames']) ||
 		Array.isArray(schema.required)
 	)
 		return 'object';
@@ -67,9 +53,11 @@ export function impliedType(schema: JsonSchema): string | undefined {
 /** A pattern as an expression; `undefined` if JavaScript cannot read it, or would read it in another way. */
 export function expressionOf(pattern: string): RegExp | undefined {
 	if (/(?<!\\)\\[AZzh]|\[:[a-z]+:\]/.test(pattern)) return undefined;
-	try {
-		return new RegExp(pattern, /\\[pPu]\{/.test(pattern) ? 'u' : '');
-	} catch {
-		return undefined;
+	// JSON Schema counts code points. But many patterns have needless escapes, which the flag forbids.
+	for (const flags of /\\[pPu]\{/.test(pattern) ? ['u'] : ['u', '']) {
+		try {
+			return new RegExp(pattern, flags);
+		} catch {}
 	}
+	return undefined;
 }

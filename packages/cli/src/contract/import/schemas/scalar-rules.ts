@@ -1,7 +1,8 @@
 import type { JsonSchema } from 'flotilla/gateway';
-import { checkedFormats } from './formats.ts';
+import { z } from 'zod';
+import { checkedFormats, requestFormats } from './formats.ts';
 import { boundsOf, expressionOf } from './keywords.ts';
-import type { SchemaNode } from './schema-node.ts';
+import { matching, type SchemaNode, withChecks } from './schema-node.ts';
 
 type Note = (reason: string) => void;
 
@@ -23,12 +24,50 @@ export function boundRules(type: string, raw: JsonSchema): SchemaNode {
 /** The format and the pattern of a string in a document that zod did not make. */
 export function stringRules({ format, pattern }: JsonSchema, note: Note): SchemaNode {
 	const isReadable = typeof pattern === 'string' && expressionOf(pattern) !== undefined;
-	if (pattern !== undefined && !isReadable)
-		note('The pattern is not checked, because JavaScript cannot read it');
-	const checked = isReadable ? undefined : checkedFormats.get(format);
-	if (typeof format === 'string' && format !== 'password' && checked === undefined)
+	const checked = checkedFormats.get(format);
+	if (checked !== undefined && !isReadable) return { ...checked };
+	const check = checked
+		? matching('format', { type: 'string', ...checked })
+		: requestFormats.get(format);
+	if (typeof format === 'string' && format !== 'password' && check === undefined)
 		note(`The format '${format}' is not checked`);
-	return isReadable ? { pattern } : { ...checked };
+	return withChecks(isReadable ? { pattern } : {}, check ? [check] : []);
+}
+
+/** The constants of a schema that obey its other rules. The pattern and the format are checked in each request. */
+export function constantRules(values: readonly unknown[], raw: JsonSchema, note: Note): SchemaNode {
+	const others = 'const' in raw && Array.isArray(raw.enum) ? raw.enum : values;
+	const node = {
+		enum: [...new Set(values)].filter((value) => others.includes(value) && obeys(value, raw)),
+	};
+	if (raw.pattern === undefined && raw.format === undefined) return node;
+	const rules = node.enum.some((value) => typeof value === 'string') ? stringRules(raw, note) : {};
+	const schemas = [{ type: 'string' }, { type: 'string', ...rules }, {}];
+	return withChecks(
+		node,
+		Object.keys(rules).length > 0 ? [{ keyword: 'pattern', test: 'conditional', schemas }] : [],
+	);
+}
+
+function obeys(value: unknown, raw: JsonSchema): boolean {
+	// Many documents list `null` without saying so in `type`.
+	if (value === null) return true;
+	const types = [raw.type ?? typeof value].flat();
+	if (!types.includes(typeof value) && !(types.includes('integer') && Number.isInteger(value)))
+		return false;
+	const size = typeof value === 'string' ? [...value].length : Number(value);
+	const bounds = boundRules(Number.isInteger(value) ? 'integer' : typeof value, raw) as Readonly<
+		Record<string, number>
+	>;
+	const { minimum = bounds.minLength ?? -Infinity, maximum = bounds.maxLength ?? Infinity } =
+		bounds;
+	const { exclusiveMinimum = -Infinity, exclusiveMaximum = Infinity, multipleOf } = bounds;
+	const isInRange =
+		size >= minimum && size <= maximum && size > exclusiveMinimum && size < exclusiveMaximum;
+	return (
+		isInRange &&
+		(multipleOf === undefined || z.number().multipleOf(multipleOf).safeParse(value).success)
+	);
 }
 
 /** Lists the constants of a schema that its parser may have changed, as YAML makes the number 1.1 of the version 1.10. */

@@ -17,6 +17,40 @@ export interface SchemaNode extends ProtobufAnnotations {
 	propertyNames?: SchemaNode;
 	prefixItems?: readonly SchemaNode[];
 	items?: SchemaNode | false;
+	/** Rules that become `refine`. */
+	checks?: readonly Check[];
+	/** Rules that become `checks` in a request. */
+	requestChecks?: readonly Check[];
+	/** Why no contract can check a value of a request as the document says. */
+	unchecked?: string;
+	/** Whether the document allows only one of `anyOf` to match. `isExclusive` enforces it. */
+	isOneOf?: boolean;
+	isExclusive?: boolean;
+	/** The fields of the other direction, which `properties` lacks. */
+	hidden?: readonly string[];
+}
+
+/** A rule for which zod has no counterpart. `source/check-source.ts` has a function for each `test`. */
+export interface Check {
+	/** Its name in the message of an issue. */
+	readonly keyword: string;
+	readonly test:
+		| 'matchCount'
+		| 'conditional'
+		| 'uniqueItems'
+		| 'itemCount'
+		| 'fieldCount'
+		| 'fieldsMatch'
+		| 'equalsOneOf'
+		| 'absoluteUri'
+		| 'separated'
+		| 'jsonText';
+	/** The first arguments of that function. */
+	readonly data?: readonly unknown[];
+	/** Its other arguments. */
+	readonly schemas?: readonly SchemaNode[];
+	/** Fields of the object that the rule does not see, because they are parameters beside a body. */
+	readonly without?: readonly string[];
 }
 
 /** By key, which needs no escape in a reference. */
@@ -40,7 +74,7 @@ export function nodesIn(
 ): ReadonlySet<SchemaNode> {
 	const found = new Set(roots);
 	for (const node of found) {
-		const { anyOf = [], allOf = [], prefixItems = [], properties = {} } = node;
+		const { anyOf = [], allOf = [], prefixItems = [], properties = {}, checks = [] } = node;
 		const single = [
 			node.items,
 			node.additionalProperties,
@@ -52,6 +86,7 @@ export function nodesIn(
 			...allOf,
 			...prefixItems,
 			...Object.values(properties),
+			...checks.flatMap(({ schemas = [] }) => schemas),
 			...single,
 		]) {
 			if (inner) found.add(inner);
@@ -65,13 +100,57 @@ export function keysIn(roots: readonly SchemaNode[], definitions?: Definitions):
 	return [...new Set([...nodesIn(roots, definitions)].flatMap((node) => keyOf(node) ?? []))];
 }
 
-/** The schemas that a value may have, without references and unions. */
-export function alternativesOf(node: SchemaNode, definitions: Definitions): readonly SchemaNode[] {
+/** A schema and those that describe the same value: its alternatives, and the targets of references. */
+export function chainOf(node: SchemaNode, definitions: Definitions): readonly SchemaNode[] {
 	const found = new Set([node]);
 	for (const one of found) {
 		for (const inner of one.anyOf ?? [definitions.get(keyOf(one) ?? '') ?? one]) found.add(inner);
 	}
-	return [...found].filter(({ $ref, anyOf }) => $ref === undefined && anyOf === undefined);
+	return [...found];
+}
+
+/** The schemas that a value may have, without references and unions. */
+export function alternativesOf(node: SchemaNode, definitions: Definitions): readonly SchemaNode[] {
+	return chainOf(node, definitions).filter(
+		({ $ref, anyOf }) => $ref === undefined && anyOf === undefined,
+	);
+}
+
+/** Finds the definitions that schemas need. It reads each one once, so they must not change meanwhile. */
+export class References {
+	readonly #definitions: Definitions;
+	readonly #direct = new Map<string, readonly string[]>();
+
+	constructor(definitions: Definitions) {
+		this.#definitions = definitions;
+	}
+
+	reachedFrom(node: SchemaNode): ReadonlySet<string> {
+		const found = new Set(keysIn([node]));
+		for (const key of found) {
+			const direct = this.#direct.get(key) ?? keysIn([this.#definitions.get(key) ?? {}]);
+			this.#direct.set(key, direct);
+			for (const other of direct) found.add(other);
+		}
+		return found;
+	}
+}
+
+/** A schema with further rules for requests. */
+export function withChecks(node: SchemaNode, checks: readonly Check[]): SchemaNode {
+	return checks.length === 0
+		? node
+		: { ...node, requestChecks: [...(node.requestChecks ?? []), ...checks] };
+}
+
+/** The rule that a value matches a schema. */
+export function matching(keyword: string, schema: SchemaNode): Check {
+	return { keyword, test: 'matchCount', data: [1, 1], schemas: [schema] };
+}
+
+/** The rule that a value matches none of some schemas. */
+export function excluding(keyword: string, ...schemas: readonly SchemaNode[]): Check {
+	return { keyword, test: 'matchCount', data: [0, 0], schemas };
 }
 
 /** A schema with the definitions that it needs. */

@@ -2,21 +2,24 @@ import { UsageError } from '@flotilla/server/cli';
 import { type JsonSchema, resolveReference } from 'flotilla/gateway';
 import { Names } from '../names.ts';
 import type { Notes } from '../notes.ts';
-import {
-	boundsOf,
-	hasRules,
-	impliedType,
-	listsAllFields,
-	rulesOf,
-	uncheckedKeywords,
-} from './keywords.ts';
+import { furtherChecks, uncheckedRule } from './further-rules.ts';
+import { heirsFields } from './heirs.ts';
+import { boundsOf, hasRules, impliedType, listsAllFields, rulesOf } from './keywords.ts';
 import { merged } from './merge.ts';
-import { boundRules, checkConstants, stringRules } from './scalar-rules.ts';
-import { alternativesOf, referenceTo, type SchemaNode, unionOf } from './schema-node.ts';
+import { boundRules, checkConstants, constantRules, stringRules } from './scalar-rules.ts';
+import {
+	alternativesOf,
+	referenceTo,
+	type SchemaNode,
+	unionOf,
+	withChecks,
+} from './schema-node.ts';
+import { type Use, Variants } from './variants.ts';
 
 /** YAML aliases and `allOf` can make a small file expand without end. */
 const SCHEMAS_MAX = 1_000_000;
 const DEPTH_MAX = 200;
+const TYPES = ['string', 'number', 'boolean', 'null', 'array', 'object'];
 const KEPT_ANNOTATION = /^(?:default|deprecated|description|readOnly|writeOnly)$/;
 
 /** Reduces the schemas of a document, in the dialects of OpenAPI 3.0 and 3.1, to `SchemaNode`. */
@@ -34,7 +37,10 @@ export class SchemaReader {
 	readonly #open = new Set<unknown>();
 	/** By their two parts. Each is one object, so that `#open` recognizes a recursion through it. */
 	readonly #intersections = new Map<unknown, Map<unknown, JsonSchema>>();
+	readonly #variants = new Variants(this.#definitions, (name) => this.#freeKey(name));
 	#count = 0;
+	/** Whether the current schema is a condition, in which even a stricter reading could let a wrong value pass. */
+	#isExact = false;
 
 	constructor(root: object, { notes, isOwn }: { readonly notes: Notes; readonly isOwn: boolean }) {
 		this.#root = root as JsonSchema;
@@ -54,6 +60,20 @@ export class SchemaReader {
 		}
 		this.#pending.clear();
 		return node;
+	}
+
+	/**
+	 * The form of a schema for one use.
+	 *
+	 * @throws {Inexpressible} It would accept or reveal more than the document allows.
+	 */
+	variantOf(node: SchemaNode, use: Use): SchemaNode {
+		return this.#variants.of(node, use);
+	}
+
+	#freeKey(name: string): string {
+		const isTaken = name in (resolveReference('#/components/schemas', this.#root) as object);
+		return this.#names.take(isTaken ? `${name}Variant` : name);
 	}
 
 	alternativesOf(node: SchemaNode): readonly SchemaNode[] {
@@ -79,6 +99,8 @@ export class SchemaReader {
 				'A base schema with a discriminator keeps the fields of its heirs, but does not check them',
 			);
 			node.additionalProperties ??= {};
+			for (const [name, field] of heirsFields(raw, this.#root))
+				node.properties = { [name]: this.#read(field, `${place}.${name}`), ...node.properties };
 		}
 		const kept = Object.entries(raw).filter(
 			([keyword]) => KEPT_ANNOTATION.test(keyword) || (this.#isOwn && keyword.startsWith('x-')),
@@ -97,18 +119,46 @@ export class SchemaReader {
 		)
 			return this.#readParts(raw, place);
 		if (raw.oneOf !== undefined || raw.anyOf !== undefined) return this.#readUnion(raw, place);
-		for (const keyword of uncheckedKeywords) {
-			if (keyword in raw && (raw[keyword] !== false || keyword !== 'uniqueItems'))
-				this.#notes.add(place, `The rule \`${keyword}\` is not checked`);
-		}
+		const checks = furtherChecks(raw, {
+			same: (schema) => this.#readCondition(schema, raw.type, place),
+			part: (schema) => this.#readCondition(schema, undefined, place),
+		});
+		const unchecked = uncheckedRule(raw);
+		for (const { keyword } of checks)
+			this.#notes.add(
+				place,
+				`${this.#isOwn ? 'The' : 'In responses, the'} rule \`${keyword}\` is not checked`,
+			);
+		if (unchecked !== undefined)
+			this.#notes.add(place, `Responses are not fully checked, because ${unchecked}`);
+		return { ...withChecks(this.#readValues(raw, place), checks), ...(unchecked && { unchecked }) };
+	}
+
+	#readValues(raw: JsonSchema, place: string): SchemaNode {
 		const values = 'const' in raw ? [raw.const] : raw.enum;
-		if (Array.isArray(values)) {
-			if (values.every((value) => typeof value !== 'object' || value === null))
-				return { enum: [...new Set(values)] };
-			this.#notes.add(place, 'Constant objects and lists are not checked');
-		}
-		const types = [raw.type ?? impliedType(raw) ?? []].flat().map(String);
+		if (
+			Array.isArray(values) &&
+			values.every((value) => typeof value !== 'object' || value === null)
+		)
+			return constantRules(values, raw, (reason) => this.#notes.add(place, reason));
+		const implied = impliedType(raw);
+		const types = [raw.type ?? (implied && this.#isExact ? TYPES : implied) ?? []]
+			.flat()
+			.map(String);
 		return types.length === 0 ? {} : unionOf(types.map((type) => this.#readType(type, raw, place)));
+	}
+
+	/** @param type The type that the value is known to have. */
+	#readCondition(schema: unknown, type: unknown, place: string): SchemaNode {
+		const wasExact = this.#isExact;
+		this.#isExact = true;
+		const isTyped =
+			type !== undefined &&
+			typeof schema === 'object' &&
+			impliedType(schema as JsonSchema) !== undefined;
+		const node = this.#read(isTyped ? { type, ...schema } : schema, place);
+		this.#isExact = wasExact;
+		return node;
 	}
 
 	#readParts(raw: JsonSchema, place: string): SchemaNode {
@@ -122,9 +172,8 @@ export class SchemaReader {
 			if (this.#isOwn) return { allOf: parts.map((part) => this.#read(part, place)) };
 		}
 		const resolve = (reference: string) => resolveReference(reference, this.#root) as JsonSchema;
-		const note = (reason: string): void => this.#notes.add(place, reason);
 		const intersect = this.#intersect.bind(this);
-		return this.#read(merged(raw, { resolve, note, intersect }), place);
+		return this.#read(merged(raw, { resolve, intersect }), place);
 	}
 
 	#intersect(left: unknown, right: unknown): JsonSchema {
@@ -135,26 +184,37 @@ export class SchemaReader {
 	}
 
 	#readUnion(raw: JsonSchema, place: string): SchemaNode {
+		const hasDiscriminator = ([...this.#open].at(-1) as JsonSchema).discriminator !== undefined;
 		const keyword = raw.oneOf === undefined ? 'anyOf' : 'oneOf';
 		const { [keyword]: given, ...shared } = raw;
 		const branches = given as readonly JsonSchema[];
 		if (branches.every((branch) => Object.keys(rulesOf(branch)).join() === 'required')) {
-			this.#notes.add(place, 'The rule that one of several fields is required is not checked');
-			return this.#readRules(shared, place);
+			const named = branches.flatMap(({ required }) => required).map((name) => [name, {}]);
+			const properties = shared.properties && {
+				...Object.fromEntries(named),
+				...shared.properties,
+			};
+			const schemas = branches.map((branch) => this.#read(branch, place));
+			const data = [1, keyword === 'oneOf' ? 1 : branches.length];
+			const node = this.#readRules({ ...shared, ...(properties ? { properties } : {}) }, place);
+			return withChecks(node, [{ keyword, test: 'matchCount', data, schemas }]);
 		}
 		const { type, ...rules } = shared;
 		const whole = (branch: JsonSchema): JsonSchema =>
 			hasRules(rules)
 				? { allOf: [shared, branch] }
 				: { ...(type !== undefined && { type }), ...branch };
-		return unionOf(branches.map((branch) => this.#read(whole(branch), place)));
+		const anyOf = branches.map((branch) => this.#read(whole(branch), place));
+		const isOneOf = keyword === 'oneOf' && !this.#isOwn && !hasDiscriminator;
+		const isDistinct = new Set(anyOf.map((one) => JSON.stringify(one))).size === anyOf.length;
+		return isOneOf && isDistinct && anyOf.length > 1 ? { anyOf, isOneOf } : unionOf(anyOf);
 	}
 
 	#readType(type: string, raw: JsonSchema, place: string): SchemaNode {
 		const note = (reason: string): void => this.#notes.add(place, reason);
 		if (!boundsOf.has(type)) {
-			note(`The type '${type}' is unknown, so any value is allowed`);
-			return {};
+			note(`The type '${type}' is unknown, so a response may have any value`);
+			return { unchecked: `the type '${type}' is unknown` };
 		}
 		const node = { type, ...boundRules(type, raw) };
 		if (type === 'object') return { ...node, ...this.#readFields(raw, place) };
@@ -167,12 +227,9 @@ export class SchemaReader {
 	}
 
 	#readItems(raw: JsonSchema, place: string): SchemaNode {
-		const { items, prefixItems, minItems, maxItems } = raw;
+		const { prefixItems, minItems, items = 'contains' in raw ? true : raw.unevaluatedItems } = raw;
 		const read = (item: unknown): SchemaNode => this.#read(item, `${place}[]`);
 		if (!Array.isArray(prefixItems)) return { items: read(items) };
-		const { length } = prefixItems;
-		if (Number(minItems) > length || (Number.isFinite(maxItems) && maxItems !== length))
-			this.#notes.add(place, 'The bounds on the length of a tuple are not checked');
 		return {
 			prefixItems: prefixItems.map(read),
 			items: items !== false && read(items),
@@ -189,7 +246,9 @@ export class SchemaReader {
 		const further =
 			'patternProperties' in raw
 				? true
-				: (raw.additionalProperties ?? (isRecord || !listsAllFields(raw) || undefined));
+				: (raw.additionalProperties ??
+					(uncheckedRule(raw) === undefined ? raw.unevaluatedProperties : true) ??
+					(isRecord || !listsAllFields(raw) || undefined));
 		const rest = further !== undefined && {
 			additionalProperties: further !== false && this.#read(further, `${place}.*`),
 		};
@@ -197,21 +256,18 @@ export class SchemaReader {
 			const names = { type: 'string', ...(raw.propertyNames as JsonSchema) };
 			return { ...rest, required, propertyNames: this.#read(names, place) };
 		}
-		if ('propertyNames' in raw) this.#notes.add(place, 'The rule `propertyNames` is not checked');
 		const names = new Set([...Object.keys(given), ...required]);
-		for (const name of names) {
-			// A validator would find the inherited member where the field is absent.
-			if (!(name in Object.prototype) || (name !== '__proto__' && required.includes(name)))
-				continue;
-			names.delete(name);
+		if (names.delete('__proto__'))
 			this.#notes.add(
-				`${place}.${name}`,
-				'Left out, because every object has a member of this name',
+				`${place}.__proto__`,
+				'Left out, because no value may have a field of this name',
 			);
-		}
 		return {
 			properties: Object.fromEntries(
-				[...names].map((name) => [name, this.#read(given[name], `${place}.${name}`)]),
+				[...names].map((name) => [
+					name,
+					this.#read(Object.hasOwn(given, name) ? given[name] : further, `${place}.${name}`),
+				]),
 			),
 			required,
 			...rest,

@@ -1,12 +1,16 @@
 import { type Names, pascalCase } from '../names.ts';
-import { type Definitions, keysIn, type SchemaNode } from '../schemas/schema-node.ts';
+import { type Definitions, keysIn, References, type SchemaNode } from '../schemas/schema-node.ts';
 import { docComment } from './layout.ts';
 import { type Side, typeSource } from './type-source.ts';
 import { zodSource } from './zod-source.ts';
 
+/** From this many named schemas on, it pays to convert each once for all operations. */
+const LARGE_SCHEMA = 10;
+
 /** The constants of a module for the definitions that its contracts use, each after those that it needs. */
 export class Declarations {
 	readonly #definitions: Definitions;
+	readonly #references: References;
 	readonly #identifiers = new Map<string, string>();
 	/** The names of the input types of the definitions that contain themselves. */
 	readonly #inputTypes = new Map<string, string>();
@@ -15,19 +19,29 @@ export class Declarations {
 
 	constructor(definitions: Definitions, roots: readonly SchemaNode[], names: Names) {
 		this.#definitions = definitions;
+		this.#references = new References(definitions);
 		const keys = keysIn(roots, definitions);
 		for (const key of keys) {
 			const withoutPackage = key.replace(/^(?:[a-z][\w-]*\.)+(?=[A-Z])/, '');
 			this.#identifiers.set(key, names.take(pascalCase(withoutPackage), pascalCase(key)));
 		}
 		for (const [key, identifier] of this.#identifiers) {
-			const isRecursive = keysIn([this.#nodeOf(key)], definitions).includes(key);
+			const isRecursive = this.#references.reachedFrom(this.#nodeOf(key)).has(key);
 			if (isRecursive) this.#inputTypes.set(key, names.take(`${identifier}Input`));
 		}
 	}
 
 	get sources(): readonly string[] {
 		return [...this.#sources.values()];
+	}
+
+	/** Like `expressionOf`, for an input, an output or an error. */
+	wholeOf(node: SchemaNode): string {
+		const source = this.expressionOf(node);
+		const named = [...this.#references.reachedFrom(node)].filter(
+			(key) => this.#nodeOf(key).id !== undefined,
+		);
+		return named.length > LARGE_SCHEMA ? `largeSchema(${source})` : source;
 	}
 
 	/** Returns the expression for a schema, and declares the definitions in it. */

@@ -5,6 +5,8 @@ import {
 	schemasOf,
 } from '../imported-api.ts';
 import { Names, pascalCase } from '../names.ts';
+import { nodesIn } from '../schemas/schema-node.ts';
+import { checkFunctions } from './check-source.ts';
 import { Declarations } from './declarations.ts';
 import { keySource, listSource, literal, memberSources, wrappedLines } from './layout.ts';
 
@@ -30,7 +32,11 @@ export function moduleSource(
 	const exported = contracts.map(
 		(one) => `export const ${identifiers.get(one)} = ${contractSource(one, declarations)};`,
 	);
-	const body = [...declarations.sources, ...exported].join('\n\n');
+	const body = [
+		...declarations.sources,
+		...exported,
+		...checkFunctions(nodesIn(operations.flatMap(schemasOf), definitions)),
+	].join('\n\n');
 	const comment = [
 		...wrappedLines(`Imported from ${file}. This module is yours to edit.`),
 		...notes,
@@ -44,7 +50,7 @@ function importsOf(operations: readonly ImportedOperation[], body: string): read
 	);
 	const hasStreams = operations.some(({ isStreaming }) => isStreaming);
 	return [
-		`import { ${['contract', hasErrors && 'error', hasStreams && 'stream'].filter(Boolean).join(', ')} } from 'flotilla';`,
+		`import { ${['contract', hasErrors && 'error', /[\s(]largeSchema\(/.test(body) && 'largeSchema', hasStreams && 'stream'].filter(Boolean).join(', ')} } from 'flotilla';`,
 		...(/[\s([]proto\.[a-z]/.test(body) ? ["import * as proto from 'flotilla/protobuf';"] : []),
 		...(/[\s([]z\.[a-zZ]/.test(body) ? ["import { z } from 'zod';"] : []),
 	];
@@ -70,15 +76,15 @@ function operationSource(
 	declarations: Declarations,
 ): string {
 	const members = memberSources(settings);
-	if (input !== undefined) members.push(`input: ${declarations.expressionOf(input)}`);
+	if (input !== undefined) members.push(`input: ${declarations.wholeOf(input)}`);
 	if (output !== undefined) {
-		const schema = declarations.expressionOf(output);
+		const schema = declarations.wholeOf(output);
 		members.push(`output: ${isStreaming ? `stream(${schema})` : schema}`);
 	}
 	if (errors === 'statuses') return listSource('{}', [...members, 'errors: proto.errors']);
 	const declared = Object.entries(errors).map(
 		([code, { status, data }]) =>
-			`${keySource(code)}: error(${declarations.expressionOf(data)}, ${literal({ status })})`,
+			`${keySource(code)}: error(${declarations.wholeOf(data)}, ${literal({ status })})`,
 	);
 	return listSource(
 		'{}',

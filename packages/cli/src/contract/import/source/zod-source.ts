@@ -1,4 +1,5 @@
 import { keyOf, type SchemaNode } from '../schemas/schema-node.ts';
+import { checksSource } from './check-source.ts';
 import { docComment, keySource, listSource, literal } from './layout.ts';
 import {
 	boundsSource,
@@ -22,7 +23,10 @@ export function zodSource(node: SchemaNode, refer: Refer): string {
 	const extensions = Object.entries(node).filter(([keyword]) => /^x-(?!protobuf-)/.test(keyword));
 	const plain = protoTypeSources.get(node['x-protobuf-type']) ?? plainSource(node, refer);
 	return (
-		plain + defaultSource(node) + metaSource({ id: node.id, ...Object.fromEntries(extensions) })
+		plain +
+		checksSource(node, (one) => zodSource(one, refer)) +
+		defaultSource(node) +
+		metaSource({ id: node.id, ...Object.fromEntries(extensions) })
 	);
 }
 
@@ -41,6 +45,11 @@ function plainSource(node: SchemaNode, refer: Refer): string {
 	const key = keyOf(node);
 	if (key !== undefined) return refer(key);
 	if (node.enum !== undefined) return constantsSource(node.enum);
+	if (node.isExclusive)
+		return `z.xor(${listSource(
+			'[]',
+			(node.anyOf ?? []).map((one) => zodSource(one, refer)),
+		)})`;
 	if (node.anyOf !== undefined) return unionSource(node.anyOf, refer);
 	switch (node.type) {
 		case 'string':

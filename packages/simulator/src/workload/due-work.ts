@@ -103,7 +103,7 @@ export function dueJobs(
 
 /** Whether work has lost the response to a command that it must not send again. It then waits for an operator, as intended. */
 export function isInDoubt({ state, error }: JobSummary | SagaSummary): boolean {
-	return state === 'failed' && /FLOTILLA_EXTERNAL_(?:IN_DOUBT|FAILED)/.test(error);
+	return state === 'failed' && /FLOTILLA_EXTERNAL_IN_DOUBT|FLOTILLA_EXTERNAL_FAILED/.test(error);
 }
 
 /** Whether a fault may have ended the last attempt that the policy of a job allows. It then waits for an operator, as intended. */

@@ -20,10 +20,7 @@ export function authOf({ security, place }: Route, source: Source): CommandDefin
 	const chosen = alternatives.find((one) => scopesIn([one]).length > 0);
 	const scopes = scopesIn(chosen ? [chosen] : []);
 	if (chosen && alternatives.some((one) => scopesIn([one]).join() !== scopes.join()))
-		notes.add(
-			place,
-			'A service allows only the first way of access that has scopes',
-		);
+		notes.add(place, 'A service allows only the first way of access that has scopes');
 	const accepted = alternatives.filter((one) =>
 		scopesIn([one]).every((scope) => scopes.includes(scope)),
 	);

@@ -3,6 +3,7 @@
 import asyncio
 import hashlib
 import hmac
+import inspect
 import json
 import logging
 import math
@@ -287,7 +288,7 @@ class Fleet:
 
     async def ask(self, service, handler, content, seconds=10):
         """Sends a request to an instance of a service, `orders@1`, and returns its reply."""
-        failure = FlotillaError("FLOTILLA_UNAVAILABLE", f"The registry lists no instance of {service}.")
+        failure = FlotillaError("FLOTILLA_UNAVAILABLE", f"The registry {self.registry} is missing, or lists no instance of {service}.")
         for host, port in self._instances(service):
             try:
                 connection = await self._connection(host, port)
@@ -339,6 +340,8 @@ class Call:
     def __init__(self, service, request):
         self.fleet, self.request = service.fleet, request
         self.caller = service.name
+        # The calls that it has made, except those that have failed without an effect. Any may be a command.
+        self.possible_effects = 0
         seconds = CALL_SECONDS if request["timeoutMs"] == math.inf else request["timeoutMs"] / 1_000
         self.ends_at = asyncio.get_running_loop().time() + seconds
 
@@ -350,10 +353,16 @@ class Call:
             **{"to": address, "input": value, "timeoutMs": max(1, int(seconds * 1_000))},
             **{"from": self.caller, "internal": True, "depth": self.request["depth"] + 1, **passed_on},
         }
+        self.possible_effects += 1
         try:
             with telemetry.span(address, telemetry.CLIENT, self.request, Rejection) as ids:
                 return await self.fleet.ask(address.split("/")[0], "call", encode_call({**call, **ids}), seconds)
+        except Rejection:
+            self.possible_effects -= 1
+            raise
         except FlotillaError as error:
+            if error.effect == "none":
+                self.possible_effects -= 1
             # Says that not this service failed, so that callers do not avoid its instances.
             error.body["details"].setdefault("operation", address)
             raise
@@ -373,7 +382,7 @@ class Service:
         return lambda handler: self.queries.setdefault(f"{self.name}@{self.version}/{name}", (handler, auth))[0]
 
     def on(self, event):
-        """Registers `(event) -> None` for `orders@1/placed`. It must commit before it returns, and ignore known ids."""
+        """Registers `(event) -> None`, plain or `async`, for `orders@1/placed`. It must commit before it returns, and ignore known ids."""
         return lambda subscriber: self.subscribers.setdefault(event, subscriber)
 
     async def start(self, host, port, registry, token, mesh=None):
@@ -407,13 +416,17 @@ class Service:
     async def _subscribe(self, emitter):
         events = [event for event in self.subscribers if event.startswith(f"{emitter}/")]
         content = {"subscriber": self.name, "version": self.version, "emitter": emitter, "events": events}
+        failures = 0
         while True:
             try:
                 await self.fleet.ask(emitter, "subscribe", content)
+                failures = 0
                 log.info("subscribed to %s", emitter)
                 await asyncio.sleep(RENEW_SECONDS)
             except FlotillaError as error:
-                log.info("not subscribed to %s yet: %s", emitter, error)
+                failures += 1
+                # The emitter may be starting too.
+                log.log(logging.WARNING if failures % 60 == 10 else logging.INFO, "not subscribed to %s yet: %s", emitter, error)
                 await asyncio.sleep(1)
 
     async def _serve(self, reader, writer):
@@ -490,7 +503,7 @@ class Service:
             frames.write(ERROR, number, error.body)
         except Exception:
             log.exception("a request failed")
-            frames.write(ERROR, number, FlotillaError("FLOTILLA_HANDLER_FAILED", f"{self.name} failed.").body)
+            frames.write(ERROR, number, FlotillaError("FLOTILLA_HANDLER_FAILED", f"{self.name} failed.", "unknown").body)
         self.connections[frames].pop(number)
 
     async def _call(self, request, peer):
@@ -510,7 +523,11 @@ class Service:
                 async with asyncio.timeout_at(call.ends_at):
                     return await handler(request.get("input"), call)
         except TimeoutError:
-            raise FlotillaError("FLOTILLA_DEADLINE_EXCEEDED", f"{request['to']} took too long.") from None
+            raise FlotillaError("FLOTILLA_DEADLINE_EXCEEDED", f"{request['to']} took too long.", "unknown") from None
+        except FlotillaError as error:
+            if call.possible_effects > 0:
+                error.effect = error.body["effect"] = "unknown"
+            raise
 
     async def _event(self, event, peer):
         emitter = event["event"].split("@")[0]
@@ -522,7 +539,11 @@ class Service:
         if event.get("schemaVersion", 1) != 1:
             raise FlotillaError("FLOTILLA_EVENT_UNREADABLE", f"{self.name} reads only schema version 1 of {event['event']}.")
         with telemetry.span(f"{self.name} on {event['event']}", telemetry.CONSUMER, parent_of(event)):
-            self.subscribers[event["event"]](event)
+            result = self.subscribers[event["event"]](event)
+            if inspect.isgenerator(result) or inspect.isasyncgen(result):
+                raise TypeError(f"The subscriber of {event['event']} is a generator, whose code nothing runs.")
+            if inspect.isawaitable(result):
+                await result
 
 
 async def reject(code, message):

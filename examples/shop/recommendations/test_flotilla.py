@@ -14,8 +14,21 @@ TOKEN = "flotilla-loopback-of these tests"
 USER = {"subject": "ada", "issuer": "test", "scopes": ["user"]}
 
 echo = Service("echo", version=2)
-events = []
+events, paid_events = [], []
 echo.on("orders@1/placed")(events.append)
+
+
+@echo.on("orders@1/paid")
+async def paid(event):
+    await asyncio.sleep(0)
+    event["data"]["amounts"].pop()
+    paid_events.append(event["id"])
+
+
+@echo.query("relay", auth="public")
+async def relay(addresses, call):
+    for address in addresses:
+        await call(address, None)
 
 
 @echo.query("same", auth="public")
@@ -68,6 +81,7 @@ class Wire(unittest.IsolatedAsyncioTestCase):
         with self.assertRaises(FlotillaError) as raised:
             await asking
         self.assertEqual(raised.exception.code, code)
+        return raised.exception.effect
 
     async def test_a_call_ends_with_a_value_a_rejection_or_an_error(self):
         self.assertEqual(await self.ask("same", {"text": "ä𝄞"}), {"text": "ä𝄞"})
@@ -77,6 +91,21 @@ class Wire(unittest.IsolatedAsyncioTestCase):
         await self.rejected("FLOTILLA_HANDLER_FAILED", self.ask("same", "fail"))
         await self.rejected("FLOTILLA_UNAVAILABLE", self.ask("absent"))
         await self.rejected("FLOTILLA_DEADLINE_EXCEEDED", self.ask("slow", timeoutMs=1))
+
+    async def test_an_error_has_no_effect_only_if_the_handler_cannot_have_had_one(self):
+        effects = [
+            await self.rejected("FLOTILLA_UNAVAILABLE", self.ask("relay", ["echo@2/absent"])),
+            await self.rejected("FLOTILLA_UNAVAILABLE", self.ask("relay", ["echo@2/same", "echo@2/absent"])),
+            await self.rejected("FLOTILLA_HANDLER_FAILED", self.ask("same", "fail")),
+            await self.rejected("FLOTILLA_DEADLINE_EXCEEDED", self.ask("slow", timeoutMs=1)),
+        ]
+        self.assertEqual(effects, ["none", "unknown", "unknown", "unknown"])
+
+    async def test_an_event_is_acknowledged_after_its_async_subscriber_has_succeeded(self):
+        event = {"subscriber": "echo", "id": "3", "event": "orders@1/paid", "data": {"amounts": [5]}}
+        await self.fleet.ask("echo", "event", event)
+        self.assertEqual(paid_events, ["3"])
+        await self.rejected("FLOTILLA_HANDLER_FAILED", self.fleet.ask("echo", "event", {**event, "data": {}}))
 
     async def test_a_nested_call_keeps_the_origin_of_its_call(self):
         sent = {"accepted": True, "clientAddress": "192.0.2.1", "tracestate": "a=b"}

@@ -1,5 +1,7 @@
+import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { fileRegistry } from 'flotilla/run';
 import { RunningCommand } from '../run/testing-running-command.ts';
 import { inDirectory } from '../sim/testing-command.ts';
 import { PROCESSES } from './testing-processes.ts';
@@ -38,3 +40,13 @@ async function joins(files: Readonly<Record<string, string>>): Promise<void> {
 		while (another === first) another = await ask();
 	});
 }
+
+test('external services find the fleet in the registry file', { skip }, () =>
+	inDirectory(BESIDE, async (directory) => {
+		const place = { directory, variables: { FLOTILLA_DATABASE: String(database) } };
+		await using up = new RunningCommand(place, 'up', '--port', '0');
+		await up.url();
+		const registry = fileRegistry(join(directory, '.flotilla/processes.instances.json'));
+		assert.equal(registry.instancesOf('who@1').length, 1);
+	}),
+);

@@ -96,7 +96,7 @@ export async function up({ path, flags, instances, json, tools }: UpRequest): Pr
 		sponsor,
 		freePort,
 		telemetry: isLocal ? (collector?.url ?? 'off') : flags.telemetry,
-		registry: registry?.path ?? flags.registry,
+		registry: (isListedOnServer(opened) ? undefined : registry?.path) ?? flags.registry,
 	};
 	const order = new StartOrder(plan);
 	const runs: Promise<void>[] = [];
@@ -144,12 +144,19 @@ async function allOf(promises: readonly Promise<void>[]): Promise<void> {
 	for (const promise of promises) await promise;
 }
 
-function registryFileOf({ app, settings }: OpenProject, root: string): RegistryFile | undefined {
+/**
+ * On a database server, processes that others start can join. A configured registry then lists only the services of external
+ * processes, if there are any.
+ */
+function isListedOnServer({ app, settings: { databases, transport } }: OpenProject): boolean {
+	return databases !== undefined && (transport?.registry === undefined || app.external.length > 0);
+}
+
+function registryFileOf(opened: OpenProject, root: string): RegistryFile | undefined {
+	const { app, settings } = opened;
+	// External processes cannot read the database server.
+	if (isListedOnServer(opened) && app.external.length === 0) return undefined;
 	const registry = settings.transport?.registry;
-	// On a database server, processes that others start can join. A configured registry then lists only the services
-	// of external processes, if there are any.
-	if (settings.databases !== undefined && (registry === undefined || app.external.length > 0))
-		return undefined;
 	const services = app.external.map(({ name, version }) => `${name}@${version}`);
 	return new RegistryFile(join(root, `${app.name}.instances.json`), { services, registry });
 }

@@ -7,7 +7,10 @@ const skip = url === '' && 'FLOTILLA_POSTGRES_URL is not set';
 
 const twoInstances: Engine = async () => {
 	const prefix = `r${randomUUID().slice(0, 8)}_`;
-	return [1, 2].map(() => ({ databases: postgres({ url, layout: 'schema', prefix }) }));
+	return [1, 2].map(() => ({
+		databases: postgres({ url, layout: 'schema', prefix }),
+		transport: { listen: { host: '127.0.0.1', port: 0 }, token: 'the token of this test' },
+	}));
 };
 
 testChangingFeatures('two instances on PostgreSQL', twoInstances, { skip });

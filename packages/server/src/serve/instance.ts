@@ -6,7 +6,6 @@ import { addressOf } from '../config/address.ts';
 import type { Settings } from '../config/config.ts';
 import { gatewayLimitsOf, runLimitsOf } from '../config/limits.ts';
 import { lockPath, readLock, requireLocked } from '../project/lock-file.ts';
-import { groupOf } from '../project/process-groups.ts';
 import { CurrentVerifier } from './current-verifier.ts';
 import { directoriesOf } from './data-directory.ts';
 import { databasesOf } from './database.ts';
@@ -14,7 +13,7 @@ import { defined } from './defined.ts';
 import { followConfiguration } from './follow-configuration.ts';
 import { gatewayRulesOf, grpcOf } from './gateway-rules.ts';
 import type { Launch } from './launch.ts';
-import { hasGateway, hasPeers, isReplicated, transportOf } from './part.ts';
+import { hasGateway, isReplicated, transportOf } from './part.ts';
 import { adviseOn } from './port-in-use.ts';
 import { RUNNING_FILE } from './running-description.ts';
 import { telemetryOf } from './telemetry.ts';
@@ -55,7 +54,6 @@ export async function startInstance(launch: Launch): Promise<Server> {
 	const verifier = new CurrentVerifier();
 	const features = hasGateway(settings) ? [...app.features, verifier.feature] : app.features;
 	const fleet = opened.use(await runServices({ ...launch, app: { ...app, features } }, options));
-	warnOfIsolatedCrdts(launch, fleet);
 	const listener = bindsLate ? opened.use(await bind(settings)) : early;
 	const gateway =
 		listener && opened.use(await openGateway(settings, { fleet, listener, verifier }));
@@ -83,17 +81,6 @@ export function closingWith(
 		return closing;
 	};
 	return { ...server, close: closeOnce, [Symbol.asyncDispose]: closeOnce };
-}
-
-/** A process cannot know whether it is the only one on its database server. */
-function warnOfIsolatedCrdts({ app, settings }: Launch, { telemetry }: Fleet): void {
-	if (settings.databases === undefined || hasPeers(settings) || !groupOf(app, app.name, {}).crdts)
-		return;
-	telemetry.log(
-		'warn',
-		"the CRDTs stay in this process; to run several, set 'transport.listen'",
-		{},
-	);
 }
 
 async function bind(settings: Settings): Promise<GatewayListener> {

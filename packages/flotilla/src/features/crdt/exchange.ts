@@ -6,6 +6,7 @@ import { type Fields, fieldsOf, isObject, whole } from '../../transport/fields.t
 import { malformed } from '../../transport/frame.ts';
 import { CrdtStore } from './crdt-store.ts';
 import { crdtLimits } from './limits.ts';
+import { Presence } from './presence.ts';
 import { isShardState, SHARDS, type ShardState } from './shard.ts';
 
 export const differenceHandler = 'shared-difference';
@@ -26,6 +27,7 @@ export class Exchange {
 	readonly #compared = new WeakSet<ClientConnection>();
 	readonly #task: BackgroundTask;
 	#unfollow: (() => void) | undefined;
+	#presence: Presence | undefined;
 
 	constructor(parts: FeatureParts, service: string) {
 		this.#parts = parts;
@@ -46,6 +48,8 @@ export class Exchange {
 	/** Reads the journal. Waits a little for the others, so that a new instance does not begin empty. */
 	async start(): Promise<void> {
 		await this.store.open();
+		this.#presence = Presence.of(this.#parts, this.#service, this.store.writer);
+		await this.#presence?.start();
 		const { instances } = this.#parts.peers;
 		if (instances === undefined) return;
 		this.#task.start(crdtLimits.syncIntervalMs);
@@ -71,10 +75,11 @@ export class Exchange {
 		return JSON.stringify(hasDigests ? { ...batch, digests: this.store.digests } : batch);
 	}
 
-	close(): Promise<void> {
+	async close(): Promise<void> {
 		this.#unfollow?.();
 		this.#task.stop();
-		return this.store.close();
+		await this.store.close();
+		await this.#presence?.close();
 	}
 
 	async #repair(which: 'all' | 'new'): Promise<void> {

@@ -8,6 +8,8 @@ export const crdtLimits = {
 	serviceBytes: 67_108_864,
 	/** Interval at which the instances of a service compare digests of their CRDTs. */
 	syncIntervalMs: 10_000,
+	/** Interval at which a process without a transport renews the lease of its CRDTs on a database server. Three missed renewals end it. */
+	soleRenewalIntervalMs: 2_000,
 	/** How long a starting instance waits for the CRDTs of the others. */
 	initialSyncTimeoutMs: 2_000,
 	/** Bytes of CRDTs after which a response to digests ends. The rest follows in further responses. */

@@ -72,7 +72,7 @@ test('a new version that renames a field of an event is found without faults', a
 	for (const { failures, logs } of found) {
 		assert.deepEqual(
 			failures.map(({ kind, name }) => [kind, name]),
-			[['crash', 'books on ledger@1/added threw FLOTILLA_INPUT_INVALID']],
+			[['crash', 'books on ledger@1/added threw FLOTILLA_EVENT_UNREADABLE']],
 		);
 		const words = JSON.stringify(logs.map(({ message, fields }) => [message, fields]));
 		assert.match(words, /cents|amount/, 'the log names the missing field');

@@ -3,6 +3,7 @@ import { mkdtempDisposable } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { setImmediate } from 'node:timers/promises';
 import { z } from 'zod';
 import { contract } from '../../contract/contract.ts';
 import type { Upcaster } from '../../contract/definition.ts';
@@ -27,7 +28,7 @@ async function start(dataDir: string, { major = 1, from = [], projectionVersion 
 	const Till = contract('till', {
 		version: major,
 		commands: { sell: { input: Sale }, forgetVersions: {} },
-		queries: { first: { output: Sale } },
+		queries: { first: { output: Sale }, amounts: { output: z.array(z.int()) } },
 		events: { sold: { data: Sale, key: 'id', from } },
 	});
 	const sales = projection('sales', {
@@ -41,7 +42,7 @@ async function start(dataDir: string, { major = 1, from = [], projectionVersion 
 			},
 		},
 	});
-	const till = service(Till, { migrations: [], projections: [sales] }, ({ tx, events }) => ({
+	const till = service(Till, { migrations: [], projections: [sales] }, ({ tx, read, events }) => ({
 		commands: {
 			sell: (sale) => tx((t) => t.emit.sold(sale)),
 			// Leaves the database as a release without schema versions has written it.
@@ -52,6 +53,11 @@ async function start(dataDir: string, { major = 1, from = [], projectionVersion 
 				}),
 		},
 		queries: {
+			amounts: () =>
+				read(async (t) => {
+					const rows = await t.all(Sale)`select id, amount from ${sales.tables.sold} order by id`;
+					return rows.map(({ amount }) => amount);
+				}),
 			first: async () => {
 				for await (const { data } of events({ from: 'start' })) return data;
 				throw new Error('The stream has ended.');
@@ -65,19 +71,22 @@ async function start(dataDir: string, { major = 1, from = [], projectionVersion 
 	return { ...fleet.client(Till), warnings, [Symbol.asyncDispose]: () => fleet.close() };
 }
 
-test('a projection that was built before an upcaster warns until its version is raised', async () => {
-	await using data = await mkdtempDisposable(join(tmpdir(), 'tills-'));
-	const warningsOf = async (release: Release) => {
-		await using till = await start(data.path, release);
-		return till.warnings;
-	};
-	assert.deepEqual(await warningsOf({}), []);
-	assert.deepEqual(await warningsOf({ from: [toCents] }), [
-		'a projection was built before an upcaster of its events',
-	]);
-	assert.deepEqual(await warningsOf({ from: [toCents], projectionVersion: 2 }), []);
-	assert.deepEqual(await warningsOf({ from: [toCents], projectionVersion: 2 }), []);
-});
+for (const projectionVersion of [1, 2]) {
+	test(`version ${projectionVersion} of a projection never shows rows from before an upcaster, and a rollback finds its own`, async () => {
+		await using data = await mkdtempDisposable(join(tmpdir(), 'tills-'));
+		const firstRead = async (release: Release) => {
+			await using till = await start(data.path, release);
+			return [await till.amounts(), till.warnings];
+		};
+		{
+			await using till = await start(data.path, {});
+			await till.sell({ id: 'a', amount: 5 });
+			while ((await till.amounts()).length === 0) await setImmediate();
+		}
+		assert.deepEqual(await firstRead({ from: [toCents], projectionVersion }), [[500], []]);
+		assert.deepEqual(await firstRead({}), [[5], []]);
+	});
+}
 
 test('unversioned events of an earlier major version count as version 1 after the upgrade', async () => {
 	await using data = await mkdtempDisposable(join(tmpdir(), 'tills-'));

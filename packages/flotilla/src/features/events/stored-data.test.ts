@@ -59,6 +59,11 @@ test('a start is rejected while an event waits that the contract can no longer r
 			code: 'FLOTILLA_EVENT_UNREADABLE',
 			message: /orders@1\/placed .*number.* It waits for mail/,
 		});
+		const extended = { data: Id.extend({ tax: z.int() }), key: 'id' };
+		await assert.rejects(start(shopWith({ placed: extended })), {
+			code: 'FLOTILLA_EVENT_UNREADABLE',
+			message: /lacks the required field \/tax. Add an upcaster/,
+		});
 		const from = ({ id }: Readonly<Record<string, unknown>>) => ({ number: id });
 		const cured = shopWith({ placed: { ...changed, from } }, true);
 		const last = await start(cured);

@@ -1,7 +1,6 @@
 import type { EventType } from '../../contract/compile-events.ts';
 import type { Contract } from '../../contract/contract.ts';
 import { storedJson } from '../../contract/stored-json.ts';
-import { unknownFields } from '../../contract/unknown-fields.ts';
 import { type StoredType, schemaVersionOf, type Upcast, upcast } from '../../contract/upcast.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { SqlSession } from '../../host/database.ts';
@@ -24,10 +23,10 @@ export function upcastEvent(type: StoredType, { data, schemaVersion }: StoredDat
 }
 
 /**
- * The data of an event in its current form. An event without upcasters may lack a field that was added later.
+ * The data of an event in its current form.
  *
- * @throws {FlotillaError} `FLOTILLA_EVENT_UNREADABLE` if it cannot be upcast, `FLOTILLA_INPUT_INVALID` if it then does
- *   not match the schema.
+ * @throws {FlotillaError} `FLOTILLA_EVENT_UNREADABLE` if it cannot be upcast or lacks a required field, `FLOTILLA_INPUT_INVALID` if
+ *   it does not match the schema otherwise.
  */
 export async function readData(
 	type: EventType,
@@ -39,11 +38,11 @@ export async function readData(
 	const value = upcastOrThrow(type, event);
 	const checked = await type.data.check(value);
 	if (checked.issues === undefined) return checked.value;
-	// A field that it has and the schema lacks was renamed or removed, not added since.
-	const lacksOnly =
-		checked.issues.every(({ path }) => !hasValue(value, path)) &&
-		unknownFields(type.data.json, value).length === 0;
-	if (type.upcasters.length === 0 && lacksOnly) return value;
+	const lacking = checked.issues.find(({ path }) => !hasValue(value, path));
+	if (lacking !== undefined) {
+		const message = `The event ${type.address} ${event.id} lacks the required field ${lacking.path}. Add an upcaster that gives it a value, or make it optional.`;
+		throw new FlotillaError('FLOTILLA_EVENT_UNREADABLE', message);
+	}
 	const [first] = checked.issues;
 	throw mismatch(type, event, `${first?.path} ${first?.message}`);
 }

@@ -121,19 +121,21 @@ test('data is what the schema says, and what does not match is rejected', async 
 	assert.equal(heard.length, 1);
 });
 
-test('an event that waited while its schema changed arrives, in its old form or converted', async () => {
+test('an event that waited while its schema changed arrives only if an upcaster converts it', async () => {
 	const Priced = Reported.extend({ currency: z.string() });
 	const heard: unknown[] = [];
 	const hear = (data: unknown) => void heard.push(data);
-	await using lenient = await openReader(hear, newsWith(Priced));
-	await lenient.deliver({ data: '{"key":"k"}' });
+	await using plain = await openReader(hear, newsWith(Priced));
+	await assert.rejects(plain.deliver({ data: '{"key":"k"}' }), {
+		code: 'FLOTILLA_EVENT_UNREADABLE',
+	});
 	await using converting = await openReader(
 		hear,
 		newsWith(Priced, (old) => ({ ...old, currency: 'EUR' })),
 	);
 	await converting.deliver({ data: '{"key":"k"}' });
-	assert.deepEqual(heard, [{ key: 'k' }, { key: 'k', currency: 'EUR' }]);
-	const wrong = lenient.deliver({ id: 'wrong', data: '{"key":"k","currency":7}' });
+	assert.deepEqual(heard, [{ key: 'k', currency: 'EUR' }]);
+	const wrong = plain.deliver({ id: 'wrong', data: '{"key":"k","currency":7}' });
 	await assert.rejects(wrong, { code: 'FLOTILLA_INPUT_INVALID' });
 });
 

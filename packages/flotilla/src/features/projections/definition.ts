@@ -48,6 +48,8 @@ export interface ProjectionDefinition<Table extends string, From extends Needs> 
 	};
 	/** By default unlimited attempts, with delays from 0.05 to 30 s. Later events wait. */
 	readonly retry?: RetryPolicy;
+	/** Whether it may do without events that a log has deleted. Default: it stops there, as at a failing event. */
+	readonly allowMissingEvents?: boolean;
 }
 
 /** Keeps a projection up to date with events. A service lists it in `projections`. */
@@ -58,7 +60,10 @@ export interface Projection<Table extends string = string> extends AnyProjection
 	readonly layout: Readonly<Record<string, ProjectionTable>>;
 	/** By address of the event. */
 	readonly handlers: ReadonlyMap<string, ProjectionHandler>;
+	/** Its tables, its events and their schema versions, as its generations store them. */
+	readonly definition: string;
 	readonly retry: RetryPolicy | undefined;
+	readonly allowMissingEvents: boolean;
 }
 
 /** A handler without its types, which the compiler checked at the definition. */

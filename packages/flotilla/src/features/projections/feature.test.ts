@@ -13,11 +13,15 @@ import { projectionLimits } from './limits.ts';
 import { projection } from './projection.ts';
 
 /** A projection with a row for each note. Its handler fails on the texts in `poison`. */
-function lines(version: number, { poison = new Set<string>(), more = '' } = {}) {
+function lines(
+	version: number,
+	{ poison = new Set<string>(), more = '', allowMissingEvents = false } = {},
+) {
 	return projection('lines', {
 		version,
 		tables: { all: { columns: `place bigint primary key, line text not null${more}` } },
 		from: { notes: Notes },
+		allowMissingEvents,
 		on: {
 			notes: {
 				written: async ({ text }, { t, tables, position }) => {
@@ -116,7 +120,7 @@ test('projections do not rest after a full batch', async () => {
 	}
 });
 
-test('a projection passes gaps in one batch, and reports no deleted events', async () => {
+test('a projection passes gaps in one batch, and does not take them for deleted events', async () => {
 	await using notes = new TestedNotes();
 	await notes.start();
 	const token = await notes.write([...'abc']);
@@ -125,10 +129,9 @@ test('a projection passes gaps in one batch, and reports no deleted events', asy
 	assert.equal(await shown(notes, [token, 'notes:2999999']), 'a1 b1 c1');
 	assert.equal(notes.statements.filter((text) => text.includes('set cursors')).length, 1);
 	assert.partialDeepStrictEqual(await progress(notes), { lagPositions: 0 });
-	assert.doesNotMatch(notes.logged.join(), /may lack events/);
 });
 
-test('a new projection warns of events that retention has deleted', async () => {
+test('a new projection passes deleted events only if it says so, and later versions follow it', async () => {
 	await using notes = new TestedNotes();
 	await notes.start({ eventRetentionMs: 0 });
 	await notes.write([...'ab']);
@@ -136,8 +139,15 @@ test('a new projection warns of events that retention has deleted', async () => 
 	notes.clock.advance(eventLimits.sweepIntervalMs);
 	await notes.until(0, async () => (await notes.operate('events/log', { last: 2 })).length === 1);
 	await notes.start({ projections: [lines(1)] });
+	await failing(notes);
+	const { state, error } = await progress(notes);
+	assert.equal(state, 'building');
+	assert.match(String(error), /log of notes has deleted .* `allowMissingEvents: true`/);
+	await notes.start({ projections: [lines(1, { allowMissingEvents: true })] });
 	assert.equal(await shown(notes), 'b1');
-	assert.match(notes.logged.join(), /may lack events/);
+	await notes.start({ projections: [lines(2)] });
+	await built(notes);
+	assert.equal(await shown(notes), 'b2');
 });
 
 test('a poison event stops its projection just before it, visibly, until the handler is fixed', async () => {

@@ -43,7 +43,8 @@ test('a writer that knows an old state neither moves a generation nor makes the 
 	assert.ok(!(await advance(first, 1)), 'its cursor has moved');
 	const live = await newest();
 
-	const next = await store.rebuild(lines);
+	await store.rebuild(lines);
+	const next = await newest();
 	await advance(await newest(), 1);
 	assert.ok(!(await store.switchTo(next)), 'the live generation is ahead');
 	await advance(await newest(), 2);

@@ -1,10 +1,9 @@
-import { schemaVersionOf } from '../../contract/upcast.ts';
 import { sharedNow } from '../../database/shared-clock.ts';
 import { singleStatement } from '../../database/single-statement.ts';
 import { type Sql, sql } from '../../database/sql.ts';
 import type { Clock } from '../../host/clock.ts';
 import type { Database, ScriptSession, SqlRow, SqlSession } from '../../host/database.ts';
-import type { Projection, ProjectionHandler } from './definition.ts';
+import type { Projection } from './definition.ts';
 import {
 	type Cursors,
 	type Failure,
@@ -12,9 +11,11 @@ import {
 	maintained,
 	mayReplace,
 	unneeded,
+	type Version,
 } from './generations.ts';
 import { throwInvalidProjection } from './invalid-projection.ts';
 import { projectionLimits } from './limits.ts';
+import { structureOf } from './stored-definition.ts';
 import { type GenerationId, storedName } from './table-names.ts';
 
 /** The generations of the projections in the database of one service. */
@@ -28,12 +29,11 @@ export class GenerationStore {
 	}
 
 	/**
-	 * Creates the tables of the versions that have none.
+	 * Creates the tables of the versions that have none, or only those from before an upcaster.
 	 *
-	 * @returns The projections whose tables were begun with other upcasters than they have now.
 	 * @throws {FlotillaError} `FLOTILLA_SERVICE_INVALID`: a projection has changed, but not its version.
 	 */
-	async open(projections: readonly Projection[]): Promise<readonly Projection[]> {
+	async open(projections: readonly Projection[]): Promise<void> {
 		// Usually nothing is missing, and nothing should be locked.
 		const known = await this.list();
 		if (withoutTables(projections, known).length > 0) {
@@ -42,17 +42,12 @@ export class GenerationStore {
 				for (const projection of missing) await this.#create(session, projection);
 			});
 		}
-		return projections.filter((one) => predatesUpcasters(one, maintained(known, one)));
 	}
 
 	/** Begins another generation beside the live one. It replaces one that is still building. */
 	rebuild(projection: Projection): Promise<GenerationId> {
 		return this.database.exclusive(async (session) => {
-			const { name, version } = projection;
-			await this.#retire(
-				session,
-				sql`name = ${name} and version = ${version} and state = 'building'`,
-			);
+			await this.#retire(session, sql`${rowsOf(projection)} and state = 'building'`);
 			return this.#create(session, projection);
 		});
 	}
@@ -116,15 +111,16 @@ export class GenerationStore {
 	 *
 	 * @returns Whether it has switched.
 	 */
-	switchTo(next: GenerationId): Promise<boolean> {
-		const { projection: name, version, number } = next;
+	switchTo(next: Generation): Promise<boolean> {
+		const { projection: name, version, definition, number } = next;
+		const code = { name, version, definition };
 		return this.database.transaction(async (session) => {
-			await this.#claim(session, { name, version });
-			const own = maintained(await this.list(session), { name, version });
+			await this.#claim(session, code);
+			const own = maintained(await this.list(session), code);
 			const built = own.find((one) => one.number === number && one.state === 'building');
 			if (!built || !own.every((one) => mayReplace(built, one))) return false;
 			// Other versions keep their tables while their processes run.
-			await this.#retire(session, sql`name = ${name} and version = ${version} and state = 'live'`);
+			await this.#retire(session, sql`${rowsOf(code)} and state = 'live'`);
 			await session.query(sql`update flotilla_views set state = 'live' where ${rowOf(next)}`);
 			return true;
 		}, 'read-committed');
@@ -181,13 +177,10 @@ export class GenerationStore {
 	}
 
 	/** Marks the generations of a version as used, which also locks their rows. */
-	async #claim(
-		session: SqlSession,
-		{ name, version }: Pick<Projection, 'name' | 'version'>,
-	): Promise<void> {
+	async #claim(session: SqlSession, code: Version): Promise<void> {
 		await session.query(sql`
 			update flotilla_views set used_at_ms = ${this.#now}
-			where name = ${name} and version = ${version} and state <> 'retired'`);
+			where ${rowsOf(code)} and state <> 'retired'`);
 	}
 
 	async #retire(session: SqlSession, which: Sql): Promise<void> {
@@ -201,7 +194,7 @@ export class GenerationStore {
 		const { rows } = await session.query(sql`
 			insert into flotilla_views (name, version, number, state, definition, created_at_ms, used_at_ms)
 			values (${name}, ${version}, (select coalesce(max(number), 0) + 1 from flotilla_views where name = ${name}),
-				'building', ${definitionOf(projection)}, ${this.#now}, ${this.#now})
+				'building', ${projection.definition}, ${this.#now}, ${this.#now})
 			returning number`);
 		const generation = { projection: name, version, number: Number(rows[0]?.number) };
 		for (const script of creationScripts(projection, generation)) await session.script(script);
@@ -228,15 +221,16 @@ function withoutTables(
 	all: readonly Generation[],
 ): Projection[] {
 	return projections.filter((projection) => {
-		const [known] = maintained(all, projection);
-		if (
-			known !== undefined &&
-			structureOf(known.definition) !== structureOf(definitionOf(projection))
-		) {
-			const reason = `its tables or events have changed, so raise its version from ${known.version}`;
-			throwInvalidProjection(projection.name, reason);
-		}
-		return known === undefined;
+		const { name, version, definition } = projection;
+		const known = all.find(
+			(one) => one.projection === name && one.version === version && one.state !== 'retired',
+		);
+		if (known !== undefined && structureOf(known.definition) !== structureOf(definition))
+			throwInvalidProjection(
+				name,
+				`its tables or events have changed, so raise its version from ${version}`,
+			);
+		return maintained(all, projection).length === 0;
 	});
 }
 
@@ -246,34 +240,12 @@ function isUnmoved(generation: Generation): Sql {
 		and cursors = ${JSON.stringify(cursors)} and marks = ${JSON.stringify(marks)}`;
 }
 
+function rowsOf({ name, version, definition }: Version): Sql {
+	return sql`name = ${name} and version = ${version} and definition = ${definition}`;
+}
+
 function rowOf({ projection, version, number }: GenerationId): Sql {
 	return sql`name = ${projection} and version = ${version} and number = ${number}`;
-}
-
-/** The tables of a projection, and its events with their schema versions. Order and white space do not count. */
-function definitionOf({ layout, handlers }: Projection): string {
-	const tables = Object.entries(layout).map(([table, { columns, indexes = [] }]) => [
-		table,
-		[columns, ...indexes].join(';').replaceAll(/\s+/g, ''),
-	]);
-	const events = [...handlers.keys()].sort();
-	const versions = events.map((event) =>
-		schemaVersionOf((handlers.get(event) as ProjectionHandler).type),
-	);
-	return JSON.stringify({
-		tables: Object.fromEntries(tables.sort()),
-		events,
-		...(versions.some((version) => version > 1) && { versions }),
-	});
-}
-
-/** The part of a definition that must not change within a version. */
-function structureOf(definition: string): string {
-	return JSON.stringify({ ...JSON.parse(definition), versions: undefined });
-}
-
-function predatesUpcasters(projection: Projection, own: readonly Generation[]): boolean {
-	return own.length > 0 && own.every(({ definition }) => definition !== definitionOf(projection));
 }
 
 function toGeneration(row: SqlRow): Generation {

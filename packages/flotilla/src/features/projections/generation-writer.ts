@@ -21,6 +21,7 @@ import {
 	failureStateOf,
 	type Generation,
 	isLost,
+	liveOf,
 } from './generations.ts';
 import { LogPace } from './log-pace.ts';
 import { pipelined } from './pipelined.ts';
@@ -83,12 +84,14 @@ export class GenerationWriter {
 		let isApplied = false;
 		try {
 			const after = this.#cursorOf(source);
-			page = await source.paced.page({ after, events: source.events, count: pace.count });
+			const next = await source.paced.page({ after, events: source.events, count: pace.count });
 			const cursor = cursorIn(this.generation, source.name);
-			if (cursor !== 'lost' && isLost(cursor, page)) {
+			if (cursor !== 'lost' && isLost(cursor, next)) {
 				await this.#replaceLost(source, cursor);
 				return false;
 			}
+			if (after + 1 < next.first) await this.#checkMayMiss(source, next);
+			page = next;
 			this.#cursorTimes.set(source, page.events[0]?.emittedAtMs);
 			isApplied = await this.#attempt(source, page);
 			const last = page.until === page.head ? undefined : page.events.at(-1);
@@ -130,6 +133,20 @@ export class GenerationWriter {
 		logger.error('a log went back in time, so a projection is rebuilt', fields);
 	}
 
+	/** @throws {Error} The generation must not pass the events that the log has deleted. */
+	async #checkMayMiss({ name }: Source, { first }: Page): Promise<void> {
+		const { store, projection, logger } = this.#runtime;
+		if (projection.allowMissingEvents) return;
+		// Otherwise queries would keep reading tables that nothing updates.
+		if (this.generation.state === 'building' && liveOf(await store.list(), projection).length > 0) {
+			const fields = { projection: projection.name, emitter: name };
+			logger.warn('a projection is rebuilt without events that the log has deleted', fields);
+			return;
+		}
+		const message = `The log of ${name} has deleted its events before position ${first}, so the projection '${projection.name}' may be incomplete. If it needs none of them, give it \`allowMissingEvents: true\`.`;
+		throw new Error(message);
+	}
+
 	#attempt(source: Source, page: Page): Promise<boolean> {
 		const [first] = page.events;
 		const commit = (): Promise<boolean> => this.#commit(source, page);
@@ -140,7 +157,7 @@ export class GenerationWriter {
 	}
 
 	async #commit(source: Source, page: Page): Promise<boolean> {
-		const { store, logger, moves, projection, host } = this.#runtime;
+		const { store, moves, projection, host } = this.#runtime;
 		const { generation } = this;
 		const read = page.until - Math.max(this.#cursorOf(source), page.first - 1);
 		const cursors = { ...generation.cursors, [source.name]: page.until };
@@ -153,10 +170,6 @@ export class GenerationWriter {
 		if (generation.state === 'live') moves.advanced();
 		if (page.events.some(({ event }) => projection.handlers.get(event)?.type.erases))
 			store.database.purge?.();
-		if ((generation.cursors[source.name] ?? 0) + 1 < page.first) {
-			const fields = { projection: generation.projection, emitter: source.name };
-			logger.warn('a projection may lack events that the log has deleted', fields);
-		}
 		return true;
 	}
 

@@ -1,5 +1,6 @@
 import { includes, type LogExtent, type Mark, standingOf } from '../events/epochs.ts';
 import type { Projection } from './definition.ts';
+import { haveSameUpcasters } from './stored-definition.ts';
 import type { GenerationId } from './table-names.ts';
 
 /** Positions in logs, by name of the emitting service. A missing one is 0. */
@@ -72,22 +73,41 @@ export function failedProjectionId({ projection, number }: GenerationId): string
 	return `${projection}/${number}`;
 }
 
-type Version = Pick<Projection, 'name' | 'version'>;
+/** The code of a projection. A new upcaster of its events makes another version, as a raised number does. */
+export type Version = Pick<Projection, 'name' | 'version' | 'definition'>;
+
+function isOf(generation: Generation, { name, version, definition }: Version): boolean {
+	return (
+		generation.projection === name &&
+		generation.version === version &&
+		generation.definition === definition
+	);
+}
 
 /** The generations to which this version applies events, the live one first. */
-export function maintained(all: readonly Generation[], { name, version }: Version): Generation[] {
+export function maintained(all: readonly Generation[], code: Version): Generation[] {
 	return all
-		.filter((one) => one.projection === name && one.version === version && one.state !== 'retired')
+		.filter((one) => isOf(one, code) && one.state !== 'retired')
 		.sort((left, right) => left.number - right.number);
 }
 
-/** The generation that queries of this version read: its own, or until that is built, that of another version. */
-export function readable(
-	all: readonly Generation[],
-	{ name, version }: Version,
-): Generation | undefined {
-	const live = all.filter((one) => one.projection === name && one.state === 'live');
-	return live.find((one) => one.version === version) ?? live.at(-1);
+/** The generation that queries of this version read: its own, or until that is built, that of another one with the same upcasters. */
+export function readable(all: readonly Generation[], code: Version): Generation | undefined {
+	const live = liveOf(all, code);
+	return (
+		live.find((one) => isOf(one, code)) ??
+		live.findLast((one) => haveSameUpcasters(one.definition, code.definition))
+	);
+}
+
+/** Whether only other versions have built the projection. */
+export function isBeingReplaced(all: readonly Generation[], code: Version): boolean {
+	const live = liveOf(all, code);
+	return live.length > 0 && !live.some((one) => isOf(one, code));
+}
+
+export function liveOf(all: readonly Generation[], { name }: Version): readonly Generation[] {
+	return all.filter((one) => one.projection === name && one.state === 'live');
 }
 
 export function hasReached(cursors: Cursors, wanted: Cursors): boolean {

@@ -4,6 +4,7 @@ import { checkHandlesErasure } from '../events/erasure-rules.ts';
 import type { Projection, ProjectionDefinition, ProjectionHandler } from './definition.ts';
 import { projections } from './feature.ts';
 import { throwInvalidProjection } from './invalid-projection.ts';
+import { definitionOf } from './stored-definition.ts';
 import { placeholder, tablePieces } from './table-names.ts';
 
 /**
@@ -24,7 +25,7 @@ export function projection<Table extends string, const From extends Needs>(
 	name: string,
 	definition: ProjectionDefinition<Table, From>,
 ): Projection<Table> {
-	const { version, tables: layout, retry } = definition;
+	const { version, tables: layout, retry, allowMissingEvents = false } = definition;
 	if (!isName(name, 24)) throwInvalidProjection(name, `its name must be 1 to 24 ${nameRule}`);
 	if (!Number.isInteger(version) || version < 1 || version > 9_999) {
 		throwInvalidProjection(name, 'its version must be a whole number from 1 to 9999');
@@ -41,8 +42,10 @@ export function projection<Table extends string, const From extends Needs>(
 		version,
 		layout,
 		handlers,
+		definition: definitionOf({ layout, handlers }),
 		tables,
 		retry,
+		allowMissingEvents,
 	};
 }
 

@@ -8,6 +8,7 @@ import { GenerationWriter } from './generation-writer.ts';
 import { hasReached, maintained } from './generations.ts';
 import { projectionLimits } from './limits.ts';
 import type { ProjectionRuntime, Source } from './runtime.ts';
+import { upcastingOf } from './stored-definition.ts';
 
 /**
  * Keeps one version of a projection up to date. Each round gives a batch to the live generation and then one to the
@@ -38,9 +39,10 @@ export class Projector {
 		const { name, version } = projection;
 		this.#runtime = runtime;
 		this.#lagGauges = runtime.sources.map((source) => lagGaugesOf(runtime, source));
+		const upcasting = upcastingOf(projection.definition);
 		// The stored name of the lease must not change.
 		this.#lease = onDemandLease(
-			`view ${name}@${version}`,
+			`view ${name}@${version}${upcasting && `+${upcasting}`}`,
 			{ database: store.database, host, instance, limits: runtime.limits },
 			() => this.#isEligible && this.#dueInMs < Number.POSITIVE_INFINITY,
 		);

@@ -10,7 +10,7 @@ import { FollowedLog } from '../event-streaming/followed-log.ts';
 import type { ProjectionProgress } from './admin-contract.ts';
 import { type Projection, projectionsOf } from './definition.ts';
 import { GenerationStore } from './generation-store.ts';
-import { readable } from './generations.ts';
+import { isBeingReplaced } from './generations.ts';
 import { throwInvalidProjection } from './invalid-projection.ts';
 import { projectionLimits } from './limits.ts';
 import { PacedLog } from './paced-log.ts';
@@ -26,7 +26,6 @@ const reloadMessage = 'view rebuilds';
 /** The projections of one service in this process. */
 export class ServiceProjections {
 	readonly store: GenerationStore;
-	readonly #parts: FeatureParts;
 	readonly #projections: readonly Projection[];
 	readonly #moves: ProjectionMoves;
 	readonly #logs: ReadonlySet<PacedLog>;
@@ -80,7 +79,6 @@ export class ServiceProjections {
 			if (message === reloadMessage) this.#reload();
 		});
 		unit.database.continuity?.onBreak(() => this.#reload());
-		this.#parts = parts;
 		this.#projections = projections;
 		this.store = store;
 		this.#moves = moves;
@@ -99,28 +97,18 @@ export class ServiceProjections {
 	}
 
 	async start(): Promise<void> {
-		for (const { name } of await this.store.open(this.#projections)) {
-			this.#parts.telemetry.log('warn', 'a projection was built before an upcaster of its events', {
-				service: this.store.database.name,
-				projection: name,
-				remedy: 'If the upcaster changes a value that the projection stores, raise its version.',
-			});
-		}
+		await this.store.open(this.#projections);
 		for (const projector of this.#projectors) projector.start();
 		this.#sweeper.start();
 	}
 
-	/** Waits until no projection borrows the tables of another version, so that a rolling deploy keeps its instances so long. */
+	/** Waits until each projection that another version has built is built again, so that a rolling deploy keeps its instances so long. */
 	async ready(): Promise<void> {
 		if (!this.store.database.shared) return;
 		using moved = this.#moves.watch();
 		while (!this.#isClosed) {
 			const all = await this.store.list().catch(() => undefined);
-			if (
-				all &&
-				this.#projections.every((one) => (readable(all, one) ?? one).version === one.version)
-			)
-				return;
+			if (all && !this.#projections.some((one) => isBeingReplaced(all, one))) return;
 			await moved.idle(databaseLimits.pollIntervalMs);
 		}
 		throw new FlotillaError(

@@ -55,6 +55,7 @@ const request: fc.Arbitrary<CallRequest> = fc.record(
 		onlyRecorded: perhaps(fc.constant(true)),
 		followsCommand: perhaps(fc.constant(true)),
 		isAccepted: perhaps(fc.constant(true)),
+		operatorRetries: perhaps(fc.integer({ min: 1 })),
 		clientAddress: perhaps(fc.ipV4()),
 		consistency: perhaps(fc.constantFrom('causal' as const, 'eventual' as const)),
 		job: perhaps(anyText),

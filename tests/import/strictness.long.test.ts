@@ -53,6 +53,7 @@ const rules: readonly (readonly [object, unknown, ...unknown[]])[] = [
 	[{ ...string, enum: ['a', 'bb', 'C', 1], maxLength: 1, pattern: '^[a-z]' }, 'a', 'bb', 'C', 1],
 	[{ enum: [2, 3, 4], multipleOf: 2, exclusiveMinimum: 2 }, 4, 2, 3],
 	[{ enum: [1, 2], const: 1 }, 1, 2],
+	[{ ...string, enum: [1, 2] }, 1, 3],
 	[{ enum: [{ a: 1, b: 2 }, [1]] }, { b: 2, a: 1 }, { a: 2 }, [2]],
 	[
 		{ type: 'array', uniqueItems: true },
@@ -166,6 +167,11 @@ test('an operation whose request cannot be checked, or would lose a parameter, i
 		{ parameters: [{ name: 'scope', in: 'cookie', schema: string }] },
 		{ parameters: [{ name: 'filter', in: 'query', schema: object }] },
 		{ parameters: [{ name: 'filter', in: 'header', schema: object }] },
+		{
+			parameters: [
+				{ name: 'size', in: 'query', required: true, schema: { enum: [7], maximum: 5 } },
+			],
+		},
 		{
 			responses: {
 				200: content({ additionalProperties: { writeOnly: true }, properties: { a: {} } }),
@@ -304,6 +310,44 @@ test('an id that spells another route of the document is rejected', async () => 
 		['all', 'a.zip', 'tall'].map((id) => 'value' in (input?.check({ id }) ?? {})),
 		[false, false, true],
 	);
+});
+
+test('a served command is deduplicated by the header of its document', async () => {
+	const parameters = [{ name: 'X-Idempotency-Key', in: 'header', schema: string }];
+	const imported = await importing({
+		'/pay': { post: { parameters, responses: { 200: content(integer) } } },
+	});
+	let payments = 0;
+	await using opened = await serving(imported.contract, () => ++payments);
+	const pay = async (name: string, key: string) =>
+		(await opened.send('POST /pay', undefined, { [name]: key })).text;
+	assert.deepEqual(
+		[
+			await pay('x-idempotency-key', 'a'),
+			await pay('x-idempotency-key', 'a'),
+			await pay('idempotency-key', 'a'),
+			await pay('x-idempotency-key', 'b'),
+		],
+		['1', '1', '1', '2'],
+	);
+});
+
+test('an operation may repeat the server of its document with a scheme', async () => {
+	const at = (url: string, operationId: string) => ({
+		get: { operationId, servers: [{ url }], responses: done },
+	});
+	const imported = await importing(
+		{ '/a': at('https://api.example', 'same'), '/b': at('https://files.example', 'other') },
+		{ servers: [{ url: '//api.example' }] },
+	);
+	assert.deepEqual([...imported.contract.operations.keys()], ['same']);
+});
+
+test('a field `__proto__` of a message is listed', async () => {
+	const text =
+		'syntax = "proto3"; message M { string a = 1; string __proto__ = 2; } service S { rpc F(M) returns (M); }';
+	const { notes } = await project.import('odd.ts', project.write('odd.proto', text));
+	assert.match(notes, /`__proto__` is left out.*odd\.proto/);
 });
 
 /** Serves a contract whose calls go on to a server that records them. */

@@ -1,6 +1,7 @@
 import type { RequestHead } from '@flotilla/http';
 import { type Contract, FlotillaError } from 'flotilla';
 import type { TokenSources } from './credentials/token-sources.ts';
+import { keyHeaderOf } from './idempotency-key.ts';
 import { fixedLimits } from './limits.ts';
 import { throwInvalidOptions } from './rejections.ts';
 
@@ -28,7 +29,7 @@ interface FurtherHeaders {
 	readonly exposed: readonly string[];
 }
 
-/** The headers that carry fields, versions and tokens. */
+/** The headers that carry fields, versions, idempotency keys and tokens. */
 export function headersOfContracts(
 	contracts: readonly Contract[],
 	tokens: TokenSources,
@@ -39,6 +40,9 @@ export function headersOfContracts(
 	return {
 		taken: [
 			...tokens.headerNames,
+			...contracts.flatMap((contract) =>
+				[...contract.operations.values()].map((one) => keyHeaderOf(contract, one)),
+			),
 			...bindings.flatMap(({ headerNames }) => [...headerNames.values()]),
 			...bindings.flatMap(({ versionHeader }) => versionHeader?.[0] ?? []),
 		],

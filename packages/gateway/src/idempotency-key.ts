@@ -1,4 +1,12 @@
-import { FlotillaError } from 'flotilla';
+import { type Contract, FlotillaError } from 'flotilla';
+import { definitionOf, type Operation } from 'flotilla/gateway';
+
+/** The header, in lower case, in which the clients of an operation send their key. An imported API may have its own. */
+export function keyHeaderOf(contract: Contract, operation: Operation): string {
+	return (
+		definitionOf(contract, operation).deduplicatedBy?.header ?? 'idempotency-key'
+	).toLowerCase();
+}
 
 /**
  * The key in an `Idempotency-Key` header: bare, or quoted as a structured field string (RFC 9651), as the

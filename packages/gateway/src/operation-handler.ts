@@ -128,8 +128,8 @@ export class OperationHandler {
 	}
 
 	#callOptionsOf({ request }: RequestContext) {
-		const { operation, http } = this.#route;
-		const { prefer, 'idempotency-key': key } = request.headers;
+		const { operation, http, keyHeader } = this.#route;
+		const { prefer, [keyHeader]: key = request.headers['idempotency-key'] } = request.headers;
 		return {
 			idempotencyKey: recordsResults(operation) ? idempotencyKeyOf(key as string) : undefined,
 			waitMs: http.awaitOutcome && preferredWaitMs(prefer as string | undefined),

@@ -1,6 +1,7 @@
 import type { Contract } from 'flotilla';
 import { FlotillaError } from 'flotilla';
 import { checkHttp, type HttpOperation, type Operation } from 'flotilla/gateway';
+import { keyHeaderOf } from './idempotency-key.ts';
 import { reachableOperations } from './pipeline/operation-pipeline.ts';
 import { RequestInput } from './request-input.ts';
 
@@ -9,6 +10,8 @@ export interface Route {
 	readonly operation: Operation;
 	readonly http: HttpOperation;
 	readonly input: RequestInput;
+	/** The header of the idempotency key, in lower case. */
+	readonly keyHeader: string;
 }
 
 /** A method and a path, with the versions that a header chooses among. */
@@ -28,11 +31,15 @@ export interface Endpoint {
 export function endpointsOf(contracts: readonly Contract[]): readonly Endpoint[] {
 	const endpoints = new Map<string, Endpoint>();
 	const oldestFirst = contracts.toSorted((one, other) => one.version - other.version);
-	for (const operation of oldestFirst.flatMap(reachableOperations)) {
+	const reachable = oldestFirst.flatMap((contract) =>
+		reachableOperations(contract).map((operation) => ({ contract, operation })),
+	);
+	for (const { contract, operation } of reachable) {
 		const { http } = operation;
 		if (http === undefined) continue;
 		checkHttp(operation, http);
-		const route = { operation, http, input: new RequestInput(operation, http) };
+		const keyHeader = keyHeaderOf(contract, operation);
+		const route = { operation, http, input: new RequestInput(operation, http), keyHeader };
 		for (const path of pathsOf(http)) {
 			const place = `${http.method} ${path.replaceAll(/\{[^}]+\}/g, '{}')}`;
 			const endpoint = endpoints.get(place) ?? { method: http.method, path, routes: [] };

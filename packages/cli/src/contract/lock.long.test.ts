@@ -113,6 +113,18 @@ test('run rejects an app with a field that its lock lacks, and dev adds the fiel
 	});
 });
 
+test('an app that serves gRPC starts only with a lock', async () => {
+	const config = "import app from './app.ts';\nexport default { app, grpc: true };";
+	await inDirectory({ ...FILES, 'flotilla.config.ts': config }, async (directory) => {
+		const rejected = await flotilla(directory, 'run', '--port', '0');
+		assert.equal(rejected.code, 1);
+		assert.match(rejected.stderr, /serves gRPC, but there is no .*Run `flotilla contract lock`/s);
+		await flotilla(directory, 'contract', 'lock');
+		await using run = new RunningCommand({ directory }, 'run', '--port', '0');
+		await run.url();
+	});
+});
+
 test('a lock with a merge gone wrong is rejected', () => {
 	const lockOf = (fields: readonly (string | null)[]): string =>
 		JSON.stringify({ lock: 1, contracts: { 'items.v1': { fields: { Item: fields } } } });

@@ -179,7 +179,8 @@ export interface CommandDefinition extends OperationDefinition, LaneOptions {
 	readonly idempotent?: boolean;
 	/**
 	 * For a command of an external API: the header, or the string field of the input, by which that API recognises a repeated
-	 * request. Calls put their idempotency key there, and only then are they retried.
+	 * request. Calls put their idempotency key there, and only then are they retried. A gateway that serves the command reads
+	 * the key from that header too.
 	 */
 	readonly deduplicatedBy?:
 		| { readonly header: string; readonly field?: undefined }

@@ -21,6 +21,7 @@ interface ZodDefinition {
 	readonly getter?: () => ZodSchema;
 	readonly checks?: readonly ZodSchema[];
 	readonly check?: string;
+	readonly transform?: unknown;
 }
 
 /**
@@ -42,6 +43,26 @@ export function lacksConversions(schema: unknown): boolean {
 			return undefined;
 		return type === 'any' || type === 'unknown' ? [] : partsOf(definition);
 	});
+}
+
+/** Whether two zod schemas both have a codec, `transform` or `preprocess` in one field of a value. */
+export function bothConvert(one: unknown, other: unknown): boolean {
+	const [fields, otherFields] = [one, other].map(
+		(schema) => (schema as ZodSchema | undefined)?._zod?.def?.shape,
+	);
+	if (fields === undefined || otherFields === undefined) return converts(one) && converts(other);
+	return Object.entries(otherFields).some(
+		([name, field]) => converts(field) && converts(fields[name]),
+	);
+}
+
+function converts(root: unknown): boolean {
+	const found = new Set([(root ?? {}) as ZodSchema]);
+	for (const schema of found) {
+		if (schema._zod?.def?.transform !== undefined) return true;
+		for (const inner of innerSchemasOf(schema)) found.add(inner);
+	}
+	return false;
 }
 
 /** Whether `visit` returns the parts of a schema, and of each of those. */

@@ -189,3 +189,26 @@ test('an older version that nothing can serve is rejected', () => {
 	invalid(() => app('shop', [orders, orders1], { external: [OrdersV1] }), /has orders@1 twice/);
 	assert.ok(app('shop', [orders], { external: [OrdersV1] }));
 });
+
+test('a value that both versions would convert needs a conversion', () => {
+	const Price = z.object({ price: z.number().transform((euros) => euros * 100) });
+	const Plain = z.object({ price: z.number(), sku: z.string().transform((sku) => sku.trim()) });
+	const serving =
+		(old: object, current: object, set: object = {}) =>
+		() =>
+			olderVersion(
+				contract('prices', { version: 1, commands: { set: old } }),
+				contract('prices', { version: 2, commands: { set: current } }),
+				{ set } as never,
+			);
+	const parts = [
+		[{ input: Price }, { input: Object }, /the input of 'set'/],
+		[{ output: z.array(Price) }, { output: Object }, /the output of 'set'/],
+		[{ errors: { low: Price } }, { errors: { low: Object } }, /the error 'low' of 'set'/],
+	] as const;
+	for (const [operation, conversion, message] of parts) {
+		assert.throws(serving(operation, operation), { code: 'FLOTILLA_SERVICE_INVALID', message });
+		assert.doesNotThrow(serving(operation, operation, conversion));
+	}
+	assert.doesNotThrow(serving({ input: Price }, { input: Plain }));
+});

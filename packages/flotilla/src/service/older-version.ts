@@ -1,8 +1,10 @@
 import type { ErrorMakers, ErrorSchema } from '../contract/client.ts';
+import type { Operation } from '../contract/compile-operations.ts';
 import type { Contract } from '../contract/contract.ts';
 import type { DeclaredError } from '../contract/declared-error.ts';
 import type { OperationDefinition, StreamOf } from '../contract/definition.ts';
 import type { InputOf, OutputOf, Schema } from '../contract/schema.ts';
+import { bothConvert } from '../contract/zod-schema.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 
 /** An older major version of a contract, served by the current one. */
@@ -52,13 +54,35 @@ export function olderVersion<Old extends Contract, Current extends Contract>(
 	};
 	if (old.name !== current.name) reject('they are versions of different contracts');
 	if (old.version >= current.version) reject('it is no older version');
-	for (const { name, kind, streaming } of old.operations.values()) {
+	for (const operation of old.operations.values()) {
+		const { name, kind, streaming } = operation;
 		const target = current.operations.get(name);
 		if (target?.kind !== kind || target.streaming !== streaming) {
-			reject(`the latter has no such ${streaming ? 'stream' : kind} '${name}'`);
+			return reject(`the latter has no such ${streaming ? 'stream' : kind} '${name}'`);
+		}
+		const conversion = (conversions as OlderVersion['conversions'])[name];
+		for (const part of convertedTwice(operation, target, conversion ?? {})) {
+			reject(
+				`the schemas of both would convert the ${part} of '${name}', one after the other. Write a conversion that undoes one of them, or that returns its argument if twice does no harm`,
+			);
 		}
 	}
 	return { '~flotilla': 'older-version', contract: old, current, conversions };
+}
+
+/** The parts of an operation that both schemas convert, such as euros to cents. The compiler sees only that their types fit. */
+function* convertedTwice(
+	old: Operation,
+	current: Operation,
+	conversion: AnyConversion,
+): Iterable<string> {
+	for (const part of ['input', 'output'] as const) {
+		if (!conversion[part] && bothConvert(old[part]?.schema, current[part]?.schema)) yield part;
+	}
+	for (const [code, { data }] of current.errors) {
+		if (!conversion.errors?.[code] && bothConvert(old.errors.get(code)?.data.schema, data.schema))
+			yield `error '${code}'`;
+	}
 }
 
 type OperationsOf<C> =

@@ -68,7 +68,7 @@ export interface Config {
 	readonly rates?: readonly RequestRate[] | undefined;
 	/** Counts `rates` for all gateways together. Default: each counts separately. */
 	readonly rateStore?: NonNullable<GatewayOptions['rateStore']> | undefined;
-	/** Also serves the operations over gRPC. With `true`, field numbers come from `contracts.lock.json` if it exists. */
+	/** Also serves the operations over gRPC. With `true`, field numbers come from `contracts.lock.json`, which must exist. */
 	readonly grpc?: boolean | { readonly lock: ContractsLock } | undefined;
 	/** Also serves the operations at `/graphql`. With `introspection: false`, clients cannot read the schema. */
 	readonly graphql?: boolean | { readonly links?: readonly Link[]; readonly introspection?: boolean } | undefined;

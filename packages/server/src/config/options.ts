@@ -244,7 +244,7 @@ const gateway: Options = {
 			object('{ readonly lock: ContractsLock }', { lock: anyObject }, ['lock']),
 		),
 		description:
-			'Also serves the operations [over gRPC](../how-to/call-over-grpc.md). With `true`, field numbers come from `contracts.lock.json` if it exists.',
+			'Also serves the operations [over gRPC](../how-to/call-over-grpc.md). With `true`, field numbers come from `contracts.lock.json`, which must exist.',
 	},
 	graphql: {
 		type: either(

@@ -51,7 +51,7 @@ export async function observeInputs(): Promise<MissingInputs> {
  */
 export async function checkStart(opened: OpenProject, inputs: MissingInputs): Promise<void> {
 	const { app, settings, groups } = opened;
-	requireLocked(app, settings.projectDir);
+	requireLocked(app, settings);
 	const { policies, lanes, middleware, rerunTransactions, broker, mesh } = settings;
 	// The configuration may make its store from a variable.
 	const lockStore = settings.lockStore || inputs.lacksVariable ? unconnectedLocks : undefined;

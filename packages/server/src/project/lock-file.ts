@@ -1,7 +1,8 @@
 import { join } from 'node:path';
-import { type App, FlotillaError } from 'flotilla';
+import { type App, type Contract, FlotillaError } from 'flotilla';
 import { readTextFile } from 'flotilla/engine';
 import { addFields, type ContractsLock } from 'flotilla/gateway';
+import type { Settings } from '../config/config.ts';
 import { shownPath } from '../terminal/shown-path.ts';
 import { UsageError } from '../usage-error.ts';
 import { contractsIn } from './app-module.ts';
@@ -60,14 +61,23 @@ export function parseLock(text: string, name: string): ContractsLock {
 
 /**
  * Rejects an app with fields that its lock does not number: clients of the next release would know them by other
- * numbers. An app without a lock may have any.
+ * numbers. An app needs a lock only to serve gRPC, and not for contracts from `.proto` files, which have their numbers.
  *
  * @throws {FlotillaError} `FLOTILLA_CONFIGURATION`
  */
-export function requireLocked(app: App, directory: string): void {
-	const path = lockPath(directory);
+export function requireLocked(
+	app: App,
+	{ projectDir, grpc }: Pick<Settings, 'projectDir' | 'grpc'>,
+): void {
+	const path = lockPath(projectDir);
 	const lock = readLock(path);
-	if (lock === undefined) return;
+	if (lock === undefined) {
+		if (grpc !== true || !contractsIn(app).some(needsNumbers)) return;
+		throw new FlotillaError(
+			'FLOTILLA_CONFIGURATION',
+			`The app serves gRPC, but there is no ${shownPath(path)}, so a new field would change the numbers of others. Run \`flotilla contract lock\`, and deploy the file with the code.`,
+		);
+	}
 	const { added } = addFields(lock, contractsIn(app));
 	if (added.length === 0) return;
 	const named = added.slice(0, FIELDS_NAMED).join(', ');
@@ -75,5 +85,11 @@ export function requireLocked(app: App, directory: string): void {
 	throw new FlotillaError(
 		'FLOTILLA_CONFIGURATION',
 		`${shownPath(path)} lacks ${named}${others}. Run \`flotilla contract lock\`, and deploy the file with the code.`,
+	);
+}
+
+function needsNumbers({ definition, operations }: Contract): boolean {
+	return (
+		definition.grpc === undefined && operations.values().some(({ auth }) => auth !== undefined)
 	);
 }

@@ -38,7 +38,7 @@ export interface Server extends AsyncDisposable {
 /** Starts one instance in this thread. Binds the port before it opens any data, so that a port in use changes nothing. */
 export async function startInstance(launch: Launch): Promise<Server> {
 	const { app, settings } = launch;
-	requireLocked(app, settings.projectDir);
+	requireLocked(app, settings);
 	const databases = await databasesOf(app, settings);
 	await using opened = new AsyncDisposableStack();
 	// A member may wait long for its group, and would hold its share of the connections to a shared port until then.

@@ -29,7 +29,7 @@ export async function admitFleet(app: App, settings: Settings, directory: string
 			"Each process of `flotilla up` needs its own name. Remove 'transport.instance'.";
 		throw new FlotillaError('FLOTILLA_CONFIGURATION', message);
 	}
-	requireLocked(app, settings.projectDir);
+	requireLocked(app, settings);
 	const { network, disk } = nodeHost();
 	await checkOptions(app, {
 		policies,

@@ -98,6 +98,8 @@ function readParameter(parameter: Parameter, route: Route, source: Source): read
 		);
 	}
 	const node = hasRules(schema) ? schemas.read(schema, notePlace) : { type: 'string' };
+	if (isRequired && schemas.alternativesOf(node).every((one) => one.enum?.length === 0))
+		throw new Inexpressible('a required parameter allows no value');
 	const kind = textKindOf(node, schemas);
 	const isDeep = place === 'query' && style === 'deepObject';
 	if (isDeep && !name.includes('[')) return bound(node, true);

@@ -91,7 +91,7 @@ function readOperation(route: Route, source: Source): Omit<ImportedOperation, 'n
 	const { method, servers: [server] = [], summary, description } = route;
 	if (!['GET', 'POST', 'PUT', 'PATCH', 'DELETE'].includes(method))
 		throw new Inexpressible(`the method is ${method}`);
-	if (server && server.url !== source.document.servers?.[0]?.url)
+	if (server && withoutScheme(server) !== withoutScheme(source.document.servers?.[0]))
 		throw new Inexpressible('the operation has its own server');
 	if (ownPaths.includes(prefixOf(source.document.servers?.[0] ?? { url: '' }) + route.path)) {
 		source.notes.add(
@@ -104,8 +104,6 @@ function readOperation(route: Route, source: Source): Omit<ImportedOperation, 'n
 	const http = { ...request.binding, ...binding };
 	const isQuery = method === 'GET' || result.isStreaming;
 	const header = isQuery ? undefined : idempotencyHeaderOf(route)?.name;
-	if (header !== undefined && /^x-/i.test(header))
-		source.notes.add(route.place, `Calls send ${header}, but a service reads only Idempotency-Key`);
 	return {
 		kind: isQuery ? 'query' : 'command',
 		input: request.input,
@@ -130,6 +128,11 @@ function shapeOf(routes: readonly Route[], source: Source): HttpShape {
 		unknownQueryParameters: 'ignore',
 		declaredErrors: 'data',
 	};
+}
+
+/** Converters from Swagger 2 repeat the server for each operation that names its `schemes`. */
+function withoutScheme(server: Server | undefined): string | undefined {
+	return server?.url.replace(/^https?:/, '');
 }
 
 function prefixOf({ url, variables = {} }: Server): string {

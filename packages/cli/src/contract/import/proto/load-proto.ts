@@ -1,5 +1,5 @@
 import { realpathSync, statSync } from 'node:fs';
-import { dirname, join, resolve } from 'node:path';
+import { basename, dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { UsageError } from '@flotilla/server/cli';
 import { readTextFile } from 'flotilla/engine';
@@ -8,6 +8,9 @@ import type { Notes } from '../notes.ts';
 
 /** It has `descriptor.proto`, the other large well-known files, and the annotations for HTTP. */
 const ofParser = dirname(fileURLToPath(import.meta.resolve('protobufjs')));
+
+/** The parser drops such a field without a word. */
+const PROTOTYPE_FIELD = /[\s>]__proto__\s*=/;
 
 /**
  * Parses a file with its imports, and returns the services of that file.
@@ -24,12 +27,16 @@ export function loadServices(
 	const missing = new Set<string>();
 	const root = new protobuf.Root();
 	root.resolvePath = (origin, target) => {
-		if (origin === '') return path;
 		const candidates = /\.proto$/i.test(target) ? [...directories, dirname(origin)] : [];
-		const found = candidates.map((directory) => join(directory, target)).find(isFile);
+		const found =
+			origin === '' ? path : candidates.map((directory) => join(directory, target)).find(isFile);
 		if (found === undefined) missing.add(target);
 		// The parser reads the file itself, and would replace what is not UTF-8.
-		else readTextFile(found);
+		else if (PROTOTYPE_FIELD.test(readTextFile(found)))
+			notes.add(
+				basename(found),
+				'A field `__proto__` is left out, because no value may have this name',
+			);
 		return found === undefined ? null : realpathSync(found);
 	};
 	try {

@@ -37,8 +37,13 @@ export function stringRules({ format, pattern }: JsonSchema, note: Note): Schema
 /** The constants of a schema that obey its other rules. The pattern and the format are checked in each request. */
 export function constantRules(values: readonly unknown[], raw: JsonSchema, note: Note): SchemaNode {
 	const others = 'const' in raw && Array.isArray(raw.enum) ? raw.enum : values;
+	// If no constant has the type, the type is the mistake: `type: string` beside `enum: [1, 2]`.
+	const isTyped = values.some((value) => value !== null && hasType(value, raw));
+	const fits = (value: unknown): boolean =>
+		// Many documents list `null` without saying so in `type`.
+		value === null || ((!isTyped || hasType(value, raw)) && isInBounds(value, raw));
 	const node = {
-		enum: [...new Set(values)].filter((value) => others.includes(value) && obeys(value, raw)),
+		enum: [...new Set(values)].filter((value) => others.includes(value) && fits(value)),
 	};
 	if (raw.pattern === undefined && raw.format === undefined) return node;
 	const rules = node.enum.some((value) => typeof value === 'string') ? stringRules(raw, note) : {};
@@ -49,12 +54,12 @@ export function constantRules(values: readonly unknown[], raw: JsonSchema, note:
 	);
 }
 
-function obeys(value: unknown, raw: JsonSchema): boolean {
-	// Many documents list `null` without saying so in `type`.
-	if (value === null) return true;
+function hasType(value: unknown, raw: JsonSchema): boolean {
 	const types = [raw.type ?? typeof value].flat();
-	if (!types.includes(typeof value) && !(types.includes('integer') && Number.isInteger(value)))
-		return false;
+	return types.includes(typeof value) || (types.includes('integer') && Number.isInteger(value));
+}
+
+function isInBounds(value: unknown, raw: JsonSchema): boolean {
 	const size = typeof value === 'string' ? [...value].length : Number(value);
 	const bounds = boundRules(Number.isInteger(value) ? 'integer' : typeof value, raw) as Readonly<
 		Record<string, number>

@@ -4,6 +4,7 @@ import { mkdtempDisposableSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
+import type { App } from 'flotilla';
 import { type Broker, type LogRecord, nodeHost } from 'flotilla/engine';
 import { type Fleet, type RunOptions, run } from 'flotilla/run';
 import parcels from '../simulation/parcels/app.ts';
@@ -18,6 +19,8 @@ export interface Relayed {
 	readonly id: string;
 	readonly time: string;
 	readonly traceparent: string;
+	readonly subject: string;
+	readonly flotillatenant?: string;
 	readonly data: Scan;
 }
 
@@ -48,13 +51,13 @@ export class Site implements Disposable {
 		this.#server = server;
 	}
 
-	run(options: Partial<RunOptions> = {}, name = 'data'): Promise<Fleet> {
+	run(options: Partial<RunOptions> = {}, name = 'data', app: App = parcels): Promise<Fleet> {
 		const logs = {
 			write: (record: LogRecord) => void this.#logs.push(record),
 			flush: async () => {},
 		};
 		const dataDir = join(this.#directory.path, name);
-		return run(parcels, {
+		return run(app, {
 			dataDir,
 			broker: this.#server.broker(),
 			host: { ...nodeHost(), logs },

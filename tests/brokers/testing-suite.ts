@@ -2,7 +2,10 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setTimeout } from 'node:timers/promises';
 import { postgres } from '@flotilla/postgres';
-import { scanned, Tracking } from '../simulation/parcels/contracts.ts';
+import { type App, app } from 'flotilla';
+import { inboundConnector } from 'flotilla/connectors';
+import parcels from '../simulation/parcels/app.ts';
+import { Carrier, scanned, Tracking } from '../simulation/parcels/contracts.ts';
 import { messages, PARCELS, Site, scans, type TestServer, until } from './testing-site.ts';
 
 const url = process.env.FLOTILLA_POSTGRES_URL;
@@ -14,6 +17,52 @@ export function brokerTests(open: Open): void {
 	outageTests(open);
 	deliveryTests(open);
 	failedMessageTests(open);
+	tenantTests(open);
+}
+
+/** The app of the parcels, whose inbound connector has the option `tenants`. */
+function trusting(tenants: readonly string[] | 'all' | 'ignored'): App {
+	const types = { 'com.carrier.scanned': 'scanned' } as const;
+	const inbound = inboundConnector(Carrier, { topic: 'carrier.scans', types, tenants });
+	return app(parcels.name, [inbound, ...parcels.services.slice(1)]);
+}
+
+function tenantTests(open: Open): void {
+	const ofTenant = (flotillatenant: unknown) => ({ ...scanned('a', 0), flotillatenant });
+	const failures = /a message of a connector failed/;
+
+	test('a message has the tenant of its event, and keeps it through an inbound connector that trusts it', async () => {
+		await using server = await open();
+		using site = new Site(server);
+		await using fleet = await site.run({}, 'data', trusting(['acme', 'glöbex']));
+		const principal = { issuer: 'test', subject: 'ada', tenant: 'initech', scopes: [] };
+		await fleet.client(Tracking, { principal }).scan({ parcel: 'a', step: 0 });
+		// They have the same id, and only the second of acme is a duplicate.
+		await server.publish(['acme', 'acme', 'initech', 7, 'glöbex', undefined].map(ofTenant));
+		const relayed = await server.relayed(4);
+		assert.deepEqual(relayed.map((one) => `${one.subject} ${one.flotillatenant}`).sort(), [
+			'a acme',
+			'a glöbex',
+			'a initech',
+			'a undefined',
+		]);
+		assert.equal(site.logged(failures).length, 2);
+	});
+
+	test('a message with a tenant waits for an operator, until its inbound connector says what to do with tenants', async () => {
+		await using server = await open();
+		using site = new Site(server);
+		await server.publish([ofTenant('acme')]);
+		{
+			await using fleet = await site.run();
+			await until(() => site.logged(failures).length === 1);
+			assert.deepEqual(await fleet.client(Tracking).scans(), []);
+		}
+		await using _ = await site.run({}, 'data', trusting('ignored'));
+		await server.publish([{ ...scanned('a', 1), flotillatenant: 'acme' }]);
+		const [event] = await server.relayed(1);
+		assert.deepEqual([event?.data.step, event?.flotillatenant], [1, undefined]);
+	});
 }
 
 function outageTests(open: Open): void {

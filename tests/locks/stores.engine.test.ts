@@ -101,6 +101,19 @@ async function deadlock(site: Site): Promise<void> {
 	});
 }
 
+async function tenants(site: Site): Promise<void> {
+	await using instance = await startInstance(optionsOf(site));
+	const [name, tenant] = ['界'.repeat(255), '../@ %界'];
+	await instance.act(async ({ lock }) => {
+		await using first = await retry(() => lock(name, { ttlMs: 120_000, tenant }));
+		await using second = await lock(name, { ttlMs: 120_000, tenant: 'globex' });
+		await assert.rejects(lock(name, { waitMs: 0, tenant }), { code: 'FLOTILLA_LOCK_BUSY' });
+		await instance.write('first', first);
+		await instance.write('second', second);
+	});
+	assert.deepEqual(await instance.notes(), ['first', 'second']);
+}
+
 /** The holder passes its fence, and then runs a slow statement while its lock runs out. */
 async function slowCommit(site: Site): Promise<void> {
 	await using instance = await startInstance(optionsOf(site));
@@ -130,6 +143,7 @@ function underFaults(site: () => Site): void {
 		test('a holder behind a partition learns of its loss before its successor begins', () =>
 			partition(site()));
 		test('the younger call of a deadlock between two instances fails', () => deadlock(site()));
+		test('two tenants hold locks of the same name, each with its own fence', () => tenants(site()));
 		test('a successor waits for the commit of a transaction that has passed its fence', () =>
 			slowCommit(site()));
 	});

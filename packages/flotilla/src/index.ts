@@ -37,6 +37,7 @@ export type { ExternalApi } from './call/external-api.ts';
 export type { Logger } from './call/logger.ts';
 export type { ResilienceOptions, ResilientCaller } from './call/resilient.ts';
 export type { Principal } from './context/principal.ts';
+export type { TenantOptions } from './context/tenant-ids.ts';
 export type { Migration } from './database/migration.ts';
 export type { QueryResult, Reader, Writer } from './database/session.ts';
 export { json, list, type ParameterValue, type Sql, sql } from './database/sql.ts';

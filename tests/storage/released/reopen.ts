@@ -27,13 +27,17 @@ const DOWNTIME_MS = 60_000;
 const ONLY_EVENTS = 'f1d67db3';
 
 /** Unpacks an archive, and sets the clock to shortly after its freeze. */
-async function thaw(
+export async function thaw(
 	t: TestContext,
 	opened: AsyncDisposableStack,
-	{ version, kind }: { readonly version: string; readonly kind: Kind },
+	{
+		version,
+		kind,
+		archive = archiveOf(version, kind),
+	}: { readonly version: string; readonly kind: Kind; readonly archive?: string },
 ): Promise<Place> {
 	const place = await newPlace(opened, kind);
-	runIn(place, 'tar', '-xzf', archiveOf(version, kind));
+	runIn(place, 'tar', '-xzf', archive);
 	if (place.url) runIn(place, 'psql', '-v', 'ON_ERROR_STOP=1', '-f', files.dump, place.url);
 	const frozenAtMs = Date.parse(readFileSync(join(place.directory, files.time), 'utf8'));
 	const shiftMs = frozenAtMs + DOWNTIME_MS - Date.now();

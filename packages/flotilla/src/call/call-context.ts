@@ -4,6 +4,7 @@ import type { Consistency, Seen } from '../context/consistency.ts';
 import type { Context, Priority } from '../context/context.ts';
 import { uuidV8 } from '../context/identifiers.ts';
 import type { Principal } from '../context/principal.ts';
+import { givenId } from '../context/tenant-ids.ts';
 import type { TraceContext } from '../context/trace-context.ts';
 import type { Operation } from '../contract/compile-operations.ts';
 import type { Host } from '../host/host.ts';
@@ -200,7 +201,7 @@ export class CallContext implements Context {
 	get commandId(): string {
 		if (this.command === undefined) return this.id;
 		// All steps of a saga have the id of its command.
-		if (this.saga !== undefined) return this.saga.slice(this.service.length + 1);
+		if (this.saga !== undefined) return givenId(this.saga.slice(this.service.length + 1));
 		const { principal, tenantOfKey: tenant } = this;
 		const parts = [this.operation.address, principal?.issuer, principal?.subject];
 		const text = JSON.stringify(tenant === undefined ? parts : [...parts, tenant]);

@@ -24,12 +24,13 @@ export interface EventType {
 	readonly unversioned?: number | undefined;
 	readonly personal?: EventDefinition['personal'];
 	readonly erases?: boolean;
+	readonly allTenants?: boolean | undefined;
 }
 
 /** The type of an event in the log: one of the contract, or a private one of an aggregate, which has no `key`. */
 export type LoggedType = Pick<
 	EventType,
-	'name' | 'address' | 'data' | 'upcasters' | 'unversioned' | 'personal' | 'erases'
+	'name' | 'address' | 'data' | 'upcasters' | 'unversioned' | 'personal' | 'erases' | 'allTenants'
 > & { readonly key?: string };
 
 /** Validates and compiles every event of a contract. */
@@ -53,7 +54,10 @@ export function compileEvents(
 			'reach',
 			'personal',
 			'erases',
+			'allTenants',
 		]);
+		if (typeof (given.allTenants ?? false) !== 'boolean')
+			reject('`allTenants` must be true or false');
 		if (reach !== 'durable' && reach !== 'every instance') {
 			reject(`its \`reach\` is '${reach}', but must be 'durable' or 'every instance'`);
 		}

@@ -229,6 +229,11 @@ export interface EventDefinition {
 	readonly personal?: PersonalFields;
 	/** Whether the event permanently erases the person that its `key` names. Subscribers delete their copies. */
 	readonly erases?: boolean;
+	/**
+	 * Whether the event concerns all tenants: each reader of `events()` gets it, its ordering key and its person are the same
+	 * for all, and `erases` reaches that id in every tenant. By default these belong to the tenant that emits it.
+	 */
+	readonly allTenants?: boolean;
 }
 
 /** The definition of a contract: its operations and events, by name. */

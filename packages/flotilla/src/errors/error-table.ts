@@ -156,6 +156,13 @@ export const errorTable = {
 		status: 403,
 		remedy: 'Use a token that has the scope. In a mesh, add a rule.',
 	},
+	FLOTILLA_TENANT_REQUIRED: {
+		when: 'Code that runs for no tenant used an id that a tenant has, or would have read the events of a tenant.',
+		effect: 'none',
+		status: 500,
+		remedy:
+			'Pass the option `tenant`, do the work in a job with `tenant`, or say `allTenants: true`.',
+	},
 	FLOTILLA_IDENTITY_EXPIRED: {
 		when: 'The certificate of a process in a mesh has expired, because the control plane did not renew it.',
 		effect: 'none',

@@ -1,3 +1,4 @@
+import type { TenantOptions } from '../context/tenant-ids.ts';
 import type { Contract } from '../contract/contract.ts';
 import type { OutputOf, Schema } from '../contract/schema.ts';
 
@@ -19,8 +20,8 @@ export type ReadStart =
 	/** After the event that had this token. */
 	| { readonly token: string };
 
-/** Selects the events that `events()` returns. */
-export interface EventReaderOptions<Name = string> {
+/** Selects the events that `events()` returns: those of one tenant, or with `allTenants` those of all. */
+export interface EventReaderOptions<Name = string> extends TenantOptions {
 	readonly from: ReadStart;
 	/** The names of the events to read. Default: all. */
 	readonly only?: readonly Name[];
@@ -43,7 +44,7 @@ export interface RecordedEvent<Name = string, Data = unknown> {
 	readonly token: string;
 	/** The time of emission, in milliseconds since the Unix epoch. */
 	readonly emittedAtMs: number;
-	/** The tenant of the emitting command; `undefined` if its caller had none. A reader gets the events of all tenants. */
+	/** The tenant of the emitting command; `undefined` if its caller had none. */
 	readonly tenant: string | undefined;
 }
 
@@ -51,10 +52,12 @@ export interface RecordedEvent<Name = string, Data = unknown> {
 export interface EventSource<C> {
 	/**
 	 * Reads events in the order of the log, each once: first the stored ones, then new ones. It reads only as
-	 * fast as its consumer, and waits while the service is unavailable.
+	 * fast as its consumer, and waits while the service is unavailable. A caller gets the events of its tenant, and
+	 * those that are declared with `allTenants`. Code without a caller, such as `start` or a leader, gets all.
 	 *
 	 * @throws {FlotillaError} `FLOTILLA_POSITION_INVALID`: the log never had that start.
 	 *   `FLOTILLA_POSITION_EXPIRED`: the log has deleted events that the reader has not read yet.
+	 *   `FLOTILLA_TENANT_REQUIRED`: a call without a tenant has reached the event of one.
 	 */
 	events<Name extends keyof EventsOf<C> = keyof EventsOf<C>>(
 		options: EventReaderOptions<Name>,

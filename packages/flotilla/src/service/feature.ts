@@ -1,6 +1,7 @@
 import type { Administrations } from '../admin/administer.ts';
 import type { FailedWorkStores } from '../admin/failed-work-store.ts';
 import type { CallPipeline } from '../call/call-pipeline.ts';
+import type { Operation } from '../contract/compile-operations.ts';
 import type { Contract } from '../contract/contract.ts';
 import type { LaneOptions } from '../contract/definition.ts';
 import type { Migration } from '../database/migration.ts';
@@ -106,12 +107,18 @@ export interface FeatureInstance<
 	/**
 	 * Registers the feature's part of an implementation, such as the subscribers.
 	 *
+	 * @param withMiddleware For a feature that runs the operations of the service without a call.
 	 * @throws {FlotillaError} `FLOTILLA_SERVICE_INVALID`
 	 */
-	implemented?(service: Service, implementation: AnyImplementation): void;
+	implemented?(
+		service: Service,
+		implementation: AnyImplementation,
+		withMiddleware: WithMiddleware,
+	): void;
 	/**
 	 * Wraps each call of an operation that runs in this process, for tenants, audits and caches. The first feature is
-	 * the outermost one. An error of the platform that it throws before `next` becomes the response. It does not run for
+	 * the outermost one. An error of the platform that it throws before `next` becomes the response. It also sees a saga
+	 * that a transaction or a parent has started, before its first step; `next` then resolves at once. It does not surround
 	 * subscribers, projections and the code of sagas, which start in an empty async context.
 	 *
 	 * @param next Runs the operation, once. A query may return a result without it. A command always has the result of `next`,
@@ -129,6 +136,11 @@ export interface FeatureInstance<
 	/** Stops the rest. All calls have ended; the databases are still open. */
 	close?(): Promise<void>;
 }
+
+type Run = (input: never, call: never) => unknown;
+
+/** Wraps a function in the middleware of a service. Returns the function itself if there is none. */
+export type WithMiddleware = (operation: Operation, run: Run) => Run;
 
 /** The transaction to which a feature adds members. */
 export interface FeatureTransaction extends Writer {

@@ -15,7 +15,7 @@ import { logLateFailure } from '../work/late-failure.ts';
 import type { SnapshotRequest, UnitOfWork } from '../work/unit-of-work.ts';
 import { cryptographyOfCalls } from './cryptography-of-calls.ts';
 import { countedIfDeprecated } from './deprecated-calls.ts';
-import type { FeatureInstance } from './feature.ts';
+import type { FeatureInstance, WithMiddleware } from './feature.ts';
 import { extendEnvironment, transactionMembers } from './feature-members.ts';
 import { applyMiddleware } from './middleware.ts';
 import { missingFeature, optionalMembers } from './optional-features.ts';
@@ -76,10 +76,15 @@ export function startService(parts: StartServiceParts): void {
 	}
 	for (const older of service.olderVersions ?? [])
 		serveOlderVersion(older, { calls, logger, telemetry });
-	for (const feature of features) register(feature, service, implementation);
+	const withMiddleware: WithMiddleware = (operation, run) =>
+		applyMiddleware(features, operation, run);
+	for (const feature of features) {
+		takeMembers(feature, service, implementation);
+		feature.implemented?.(service, implementation, withMiddleware);
+	}
 }
 
-function register(
+function takeMembers(
 	feature: FeatureInstance,
 	service: Service,
 	implementation: AnyImplementation,
@@ -89,7 +94,6 @@ function register(
 	for (const [name, member] of Object.entries(implementation)) {
 		if (member !== undefined) takers[name]?.(service, member);
 	}
-	feature.implemented?.(service, implementation);
 }
 
 function environmentOf(

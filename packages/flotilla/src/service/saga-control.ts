@@ -1,3 +1,4 @@
+import type { TenantOptions } from '../context/tenant-ids.ts';
 import type { CallArguments, ResponseOf } from '../contract/client.ts';
 import type { Contract } from '../contract/contract.ts';
 
@@ -5,7 +6,10 @@ import type { Contract } from '../contract/contract.ts';
 export type CommandsOf<C> =
 	C extends Contract<string, infer D> ? NonNullable<D['commands']> : never;
 
-/** The members of a transaction for the sagas of its service. They take effect if and only if it commits. */
+/**
+ * The members of a transaction for the sagas of its service. They take effect if and only if it commits. An id belongs to its
+ * tenant: code without one gets `FLOTILLA_TENANT_REQUIRED` for an id that only a tenant has, unless its options say whose it means.
+ */
 export interface SagaTransaction<C> {
 	/**
 	 * Starts a command of this service whose handler is a saga, for the principal of this transaction:
@@ -23,18 +27,18 @@ export interface SagaTransaction<C> {
 	 * @param name The name that the saga passes to `s.wait`.
 	 * @param data JSON, at most 256 KiB.
 	 */
-	signal(id: string, name: string, data?: unknown): Promise<SignalOutcome>;
+	signal(id: string, name: string, data?: unknown, options?: TenantOptions): Promise<SignalOutcome>;
 	/**
 	 * Aborts the steps of a saga that are in flight, and compensates it. Its callers get `FLOTILLA_SAGA_COMPENSATED`.
 	 * Resolves with false if the saga has not started, has ended, or is compensating already.
 	 */
-	cancelSaga(id: string, reason?: string): Promise<boolean>;
+	cancelSaga(id: string, reason?: string, options?: TenantOptions): Promise<boolean>;
 }
 
-/** The options of `t.startSaga` and `s.child`. */
-export interface StartSagaOptions {
+/** The options of `t.startSaga` and `s.child`. With another `tenant`, the principal of the saga is its service. */
+export interface StartSagaOptions extends TenantOptions {
 	/**
-	 * 1 to 100 printable ASCII characters without spaces, unique among all sagas and tenants of the service. The handler gets it as
+	 * 1 to 100 printable ASCII characters without spaces, unique among the sagas of its tenant in the service. The handler gets it as
 	 * its `commandId`. Default: a new UUID.
 	 */
 	readonly id?: string;
@@ -61,7 +65,7 @@ export interface SagaObserver<C> {
 	 *
 	 * @param id The id from `t.startSaga`, or the `commandId` of a call that became a saga.
 	 */
-	sagaStatus(id: string): Promise<SagaStatus | undefined>;
+	sagaStatus(id: string, options?: TenantOptions): Promise<SagaStatus | undefined>;
 	/**
 	 * Waits for the end of a saga until the deadline of the current call, and returns its result: `sagaResult.checkOut(id)`.
 	 * Rejects with its declared error, `FLOTILLA_SAGA_COMPENSATED`, `FLOTILLA_SAGA_TERMINATED` or `FLOTILLA_SAGA_NOT_FOUND`.
@@ -69,6 +73,7 @@ export interface SagaObserver<C> {
 	readonly sagaResult: {
 		readonly [Name in keyof CommandsOf<C>]: (
 			id: string,
+			options?: TenantOptions,
 		) => Promise<ResponseOf<CommandsOf<C>[Name]>>;
 	};
 }

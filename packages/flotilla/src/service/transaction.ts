@@ -61,10 +61,12 @@ export interface EnqueueOptions extends JobKeyOptions {
 	/** The time when the job is due, instead of `delayMs`. A time in the past means immediately. */
 	readonly at?: Date;
 	/**
-	 * The ordering key, at most 255 characters. Due jobs with the same key for the same service run one after
+	 * The ordering key, at most 255 characters. Due jobs with the same key and tenant for the same service run one after
 	 * another, in the order in which they were enqueued.
 	 */
 	readonly key?: string;
+	/** Whether `key` orders the jobs of all tenants together. */
+	readonly allTenants?: boolean;
 	/** Its group for `fair` and `concurrencyPerGroup` of the command, 1 to 255 characters. Default: its tenant. */
 	readonly group?: string;
 	/** Default: `background`. Jobs of `normal` priority run first, and have a reserve of slots. */

@@ -23,10 +23,11 @@ export function keptUntilMs(
 	limits: Limits,
 ): number {
 	const details = { operation: address };
-	if (
-		!/^[\x21-\x7e](?:[\x20-\x7e]*[\x21-\x7e])?$/.test(key) ||
-		key.length > formatLimits.idempotencyKeyLength
-	) {
+	const isWellFormed =
+		/^[\x21-\x7e](?:[\x20-\x7e]*[\x21-\x7e])?$/.test(key) &&
+		key.length <= formatLimits.idempotencyKeyLength;
+	// The key of a step contains the id of its saga, and so a tenant.
+	if (!isWellFormed && !key.startsWith('flotilla:step:')) {
 		throw new FlotillaError(
 			'FLOTILLA_IDEMPOTENCY_KEY_INVALID',
 			`The idempotency key must be 1 to ${formatLimits.idempotencyKeyLength} printable ASCII characters, without a space at either end.`,

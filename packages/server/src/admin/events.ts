@@ -82,10 +82,12 @@ function eventLine({
 	position,
 	event,
 	orderingKey,
+	tenant,
 	data,
 	emittedAtMs,
 }: LoggedEvent & { readonly service: string }) {
 	const at = new Date(emittedAtMs).toISOString();
 	const name = paint('bold', event.slice(event.indexOf('/') + 1));
-	return `${paint('dim', at)}  ${service} ${position}  ${name}  ${printable(orderingKey)}  ${printable(data)}`;
+	const key = tenant === undefined ? orderingKey : `${orderingKey} (${tenant})`;
+	return `${paint('dim', at)}  ${service} ${position}  ${name}  ${printable(key)}  ${printable(data)}`;
 }

@@ -35,11 +35,21 @@ function noAggregates(service: string | undefined): string {
 
 export async function show(
 	stream: string,
-	options: TargetArguments & { readonly at?: string; readonly count: number },
+	options: TargetArguments & {
+		readonly at?: string;
+		readonly tenant?: string;
+		readonly count: number;
+	},
 ): Promise<void> {
 	const [, aggregate = '', id = ''] = /^([^/]+)\/(.+)$/s.exec(stream) ?? [];
 	const client = aggregatesOf(options);
-	const page = await client.show({ aggregate, id, count: options.count, ...momentOf(options.at) });
+	const page = await client.show({
+		aggregate,
+		id,
+		tenant: options.tenant,
+		count: options.count,
+		...momentOf(options.at),
+	});
 	if (page.items.length === 0 && page.isComplete) {
 		const known = (await findAggregates(client)).items.map((one) => one.aggregate);
 		if (!known.includes(aggregate)) {

@@ -46,13 +46,13 @@ export function Locks({ locks }: Work) {
 			<Table
 				rows={locks.toSorted((a, b) => b.waiters.length - a.waiters.length)}
 				first={FIRST_ROWS}
-				keyOf={({ service, kind, name }) => `${service} ${kind} ${name}`}
+				keyOf={({ service, kind, name, tenant }) => JSON.stringify([service, kind, name, tenant])}
 				columns={[
 					[
 						'Name',
-						({ name, kind }) => (
+						({ name, kind, tenant }) => (
 							<>
-								{name} <Badge>{kind}</Badge>
+								{name} <Badge>{kind}</Badge> {tenant && <Badge>{`tenant ${tenant}`}</Badge>}
 							</>
 						),
 					],

@@ -1,7 +1,8 @@
 // CloudEvents 1.0, with the extensions for partitioning and distributed tracing: https://github.com/cloudevents/spec
-// Our own extension `flotillaschema` has the schema version of the data.
+// Our own extensions: `flotillaschema` has the schema version of the data, and `flotillatenant` the tenant.
 
 import type { Origin } from '../../context/origin.ts';
+import { givenId } from '../../context/tenant-ids.ts';
 import { parseForeignJson } from '../../database/exact-numbers.ts';
 import type { BrokerMessage, PublishedEvent } from '../../host/broker.ts';
 import { serviceName } from '../../host/registry.ts';
@@ -14,10 +15,10 @@ function cloudEventType(address: string): string {
 	return address.replace('@', '.v').replace('/', '.');
 }
 
-/** Encodes an event in structured mode. The trace goes with it; the principal stays in the fleet. */
+/** Encodes an event in structured mode. The trace and the tenant go with it; the rest of the principal stays in the fleet. */
 export function toCloudEvent(app: string, event: LogEvent): PublishedEvent {
-	const { id, orderingKey: key } = event;
-	const { traceparent, tracestate } = JSON.parse(event.context) as Origin;
+	const [id, key] = [event.id, givenId(event.orderingKey)];
+	const { traceparent, tracestate, principal } = JSON.parse(event.context) as Origin;
 	const type = cloudEventType(event.event);
 	const attributes = JSON.stringify({
 		specversion: '1.0',
@@ -31,6 +32,7 @@ export function toCloudEvent(app: string, event: LogEvent): PublishedEvent {
 		traceparent,
 		tracestate,
 		flotillaschema: event.schemaVersion,
+		flotillatenant: principal?.tenant,
 	});
 	return { id, type, key, json: `${attributes.slice(0, -1)},"data":${event.data}}` };
 }
@@ -54,12 +56,14 @@ export function fromCloudEvent({ headers, body }: BrokerMessage): ExternalEvent 
 		if (typeof value === 'string' && value !== '') return value;
 		throw new Error(`The CloudEvent lacks '${name}'.`);
 	};
-	const { traceparent = headers.traceparent, flotillaschema } = attributes;
+	const { traceparent = headers.traceparent, flotillaschema, flotillatenant } = attributes;
 	return {
 		type: required('type'),
 		id: JSON.stringify([required('source'), required('id')]),
 		...(typeof traceparent === 'string' && { traceparent }),
 		...(flotillaschema !== undefined && { schemaVersion: Number(flotillaschema) }),
+		// The inbound connector checks it, unless it skips the type.
+		...(flotillatenant != null && { tenant: flotillatenant as string }),
 		// Parsed on demand: a type that the inbound connector skips need not have JSON.
 		get data() {
 			return isBinary ? json() : attributes.data;

@@ -16,6 +16,8 @@ export interface ExternalEvent {
 	readonly id?: string;
 	/** The trace that subscribers continue (W3C Trace Context). */
 	readonly traceparent?: string;
+	/** The tenant for which subscribers work, if `tenants` of the inbound connector allows it. */
+	readonly tenant?: string;
 }
 
 /** The messages that an inbound connector turns into events. */
@@ -26,12 +28,18 @@ export interface InboundConnectorOptions<C> {
 	readonly types: Readonly<Record<string, EventName<C>>>;
 	/** Reads messages that are not CloudEvents. If it throws, the inbound connector rejects the message. */
 	readonly decode?: (message: BrokerMessage) => ExternalEvent;
+	/**
+	 * The tenants that messages may name: a list, or `all`. Everybody who can write to the topic can then act for them. With
+	 * `ignored`, events have no tenant, whatever their messages say. By default, a message that names a tenant fails.
+	 */
+	readonly tenants?: readonly string[] | 'all' | 'ignored';
 }
 
 /** The options of an inbound connector, checked. */
 export interface Inbound {
 	readonly topic: string;
 	readonly types: ReadonlyMap<string, EventType>;
+	readonly tenants?: InboundConnectorOptions<Contract>['tenants'];
 	readonly decode: InboundConnectorOptions<Contract>['decode'];
 }
 

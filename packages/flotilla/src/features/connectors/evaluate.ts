@@ -1,3 +1,4 @@
+import { isTenant, tenantLengthMax } from '../../context/principal.ts';
 import type { EventType } from '../../contract/compile-events.ts';
 import { storedJson } from '../../contract/stored-json.ts';
 import { isSchemaVersion, schemaVersionOf, type Upcast, upcast } from '../../contract/upcast.ts';
@@ -26,11 +27,12 @@ export type Verdict =
 			/** The same for all copies of the event. */
 			readonly identity: string;
 			readonly traceparent: string | undefined;
+			readonly tenant: string | undefined;
 	  };
 
 /** Decodes and validates a message of another system. Never throws. */
 export function evaluate(
-	{ types, decode = fromCloudEvent }: Inbound,
+	{ types, decode = fromCloudEvent, tenants = [] }: Inbound,
 	message: BrokerMessage,
 	limits: Limits,
 ): Verdict {
@@ -50,11 +52,26 @@ export function evaluate(
 		if ('problem' in stored) throw new Error(`It is no ${type.address}: ${stored.problem}.`);
 		checkKey(data, type.key);
 		if (type.personal !== undefined) checkKey(data, type.personal.of);
-		const identity = id === undefined ? `at ${message.cursor}` : `id ${id}`;
-		return { kind: 'accepted', name: type.name, data, identity, traceparent };
+		const tenant = trustedTenant(external, tenants);
+		const scope = tenant === undefined ? '' : `${JSON.stringify(tenant)} `;
+		const identity = id === undefined ? `at ${message.cursor}` : `${scope}id ${id}`;
+		return { kind: 'accepted', name: type.name, data, identity, traceparent, tenant };
 	} catch (error) {
 		return { kind: 'failed', error: printable(errorText(error)) };
 	}
+}
+
+function trustedTenant(
+	{ tenant }: ExternalEvent,
+	trusted: NonNullable<Inbound['tenants']>,
+): string | undefined {
+	if (tenant === undefined || trusted === 'ignored') return undefined;
+	if (!isTenant(tenant))
+		throw new Error(`Its tenant is not a string of 1 to ${tenantLengthMax} characters.`);
+	if (trusted === 'all' || trusted.includes(tenant)) return tenant;
+	throw new Error(
+		`It names the tenant '${tenant}', which the option \`tenants\` of the inbound connector does not allow.`,
+	);
 }
 
 function upcastExternal(type: EventType, { data, schemaVersion }: ExternalEvent): Upcast {

@@ -1,3 +1,4 @@
+import { isTenant } from '../../context/principal.ts';
 import type { Contract } from '../../contract/contract.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { Service } from '../../service/service.ts';
@@ -20,10 +21,15 @@ export function inboundConnector<C extends Contract>(
 	contract: C,
 	options: InboundConnectorOptions<C>,
 ): Service {
-	const { topic, decode } = options;
+	const { topic, decode, tenants = [] } = options;
 	const user = `The inbound connector '${contract.name}'`;
 	if (!/^[!-~]+$/.test(topic ?? '')) {
 		const message = `${user} has the topic '${topic}', but needs printable ASCII without spaces.`;
+		throw new FlotillaError('FLOTILLA_SERVICE_INVALID', message);
+	}
+	const isList = Array.isArray(tenants) && tenants.every(isTenant);
+	if (!isList && tenants !== 'all' && tenants !== 'ignored') {
+		const message = `${user} needs a list of tenants, 'all' or 'ignored' as its \`tenants\`.`;
 		throw new FlotillaError('FLOTILLA_SERVICE_INVALID', message);
 	}
 	const types = new Map(
@@ -36,7 +42,7 @@ export function inboundConnector<C extends Contract>(
 		uses: [connectors],
 		migrations: [inboundMigration],
 		settings: undefined,
-		inbound: { topic, types, decode },
+		inbound: { topic, types, decode, tenants },
 		implement: () => ({}),
 	};
 	return service;

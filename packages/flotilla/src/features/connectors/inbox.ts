@@ -1,4 +1,5 @@
 import { backgroundContext } from '../../context/background.ts';
+import { servicePrincipal } from '../../context/tenant-ids.ts';
 import { TraceContext } from '../../context/trace-context.ts';
 import { inByteBatches, isTooLarge } from '../../database/byte-batches.ts';
 import type { Writer } from '../../database/session.ts';
@@ -184,6 +185,9 @@ export class Inbox {
 			if (changes === 0) return 'duplicate';
 			// The events share a transaction, but each continues its own sender's trace.
 			context.trace = TraceContext.parse(verdict.traceparent, undefined) ?? root;
+			const { tenant } = verdict;
+			context.principal =
+				tenant === undefined ? undefined : servicePrincipal(unit.database.name, tenant);
 			(t as Writer & Pick<Emission, 'emit'>).emit[verdict.name]?.(verdict.data);
 			return 'emitted';
 		};

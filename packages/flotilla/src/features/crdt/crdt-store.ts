@@ -9,6 +9,7 @@ import { CallContext } from '../../call/call-context.ts';
 import type { Context } from '../../context/context.ts';
 import { currentContext } from '../../context/current.ts';
 import { hex } from '../../context/hex.ts';
+import { givenId, tenantOfId } from '../../context/tenant-ids.ts';
 import type { ErrorCode } from '../../errors/error-table.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { Telemetry } from '../../telemetry/telemetry.ts';
@@ -29,6 +30,8 @@ export class CrdtStore implements CrdtReplica {
 	readonly #journal: Journal;
 	readonly #shards = new Map<number, CrdtState>();
 	readonly #digests = new WeakMap<CrdtState, string>();
+	/** The CRDTs of which a tenant has written a value. */
+	readonly #ofTenants = new Set<string>();
 	#isOpen = false;
 
 	constructor(parts: CrdtStoreParts) {
@@ -68,6 +71,10 @@ export class CrdtStore implements CrdtReplica {
 		return states.flatMap((state) => dotStore.under(state, path));
 	}
 
+	hasTenants(name: string): boolean {
+		return this.#ofTenants.has(name);
+	}
+
 	async write(path: CrdtPath, json: string | undefined): Promise<void> {
 		this.#checkOpen();
 		const context = currentContext();
@@ -82,6 +89,7 @@ export class CrdtStore implements CrdtReplica {
 		const after = dotStore.merge(before, difference);
 		this.#checkRoom(path, before, after);
 		this.#shards.set(shard, after);
+		this.#noteTenants(difference);
 		if (context instanceof CallContext && context.command) context.command.externalEffects++;
 		try {
 			await this.#journal.append([[shard, difference]]);
@@ -125,6 +133,14 @@ export class CrdtStore implements CrdtReplica {
 
 	#apply([shard, state]: ShardState): void {
 		this.#shards.set(shard, dotStore.merge(this.#stateOf(shard), state));
+		this.#noteTenants(state);
+	}
+
+	#noteTenants({ entries }: CrdtState): void {
+		for (const { path } of entries) {
+			const [name = ''] = path;
+			if (tenantOfId(name) !== undefined) this.#ofTenants.add(givenId(name));
+		}
 	}
 
 	#stateOf(shard: number): CrdtState {
@@ -163,8 +179,8 @@ export class CrdtStore implements CrdtReplica {
 	}
 
 	/** Omits the keys, which may be personal data. */
-	#subjectOf([name]: CrdtPath): string {
-		return `The CRDT '${name}' of ${this.#parts.service}`;
+	#subjectOf([name = '']: CrdtPath): string {
+		return `The CRDT '${givenId(name)}' of ${this.#parts.service}`;
 	}
 }
 

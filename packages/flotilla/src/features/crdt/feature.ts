@@ -1,4 +1,5 @@
 import type { Crdt } from '@flotilla/protocols/crdt';
+import { ownerOf, type TenantOptions } from '../../context/tenant-ids.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { type FeatureInstance, type FeatureParts, feature } from '../../service/feature.ts';
 import type { Feature } from '../../service/uses.ts';
@@ -8,6 +9,7 @@ import { checkingPeer, type PeerHandler } from '../../transport/handlers.ts';
 import type { Peer } from '../../transport/incoming-request.ts';
 import { differenceHandler, digestsHandler, Exchange } from './exchange.ts';
 import { crdtLimits } from './limits.ts';
+import { TenantReplica } from './tenant-replica.ts';
 
 /** The member that `crdts` adds to the environment. */
 export interface CrdtEnvironment {
@@ -19,9 +21,10 @@ export interface CrdtEnvironment {
 	 * repeats it. It rejects with `FLOTILLA_CRDT_FULL` beyond 64 KiB, which each key of a map has for itself.
 	 *
 	 * @param name 1 to 255 characters. Another type under the same name is another value.
+	 * @param options By default each tenant has its own value. With `tenant`, a handler gets that tenant's value of a declared CRDT.
 	 * @throws {FlotillaError} `FLOTILLA_SERVICE_INVALID`: the name or type is invalid, or the service has started.
 	 */
-	crdt<Handle>(name: string, type: Crdt<Handle>): Handle;
+	crdt<Handle>(name: string, type: Crdt<Handle>, options?: TenantOptions): Handle;
 }
 
 /**
@@ -37,12 +40,21 @@ export const crdts: Feature<{ readonly environment: CrdtEnvironment }> = feature
 
 function create(parts: FeatureParts): FeatureInstance<CrdtEnvironment> {
 	const exchanges = new Map<string, Exchange>();
+	const declared = new Set<string>();
 	let hasStarted = false;
 
-	const declare = <Handle>(service: string, name: string, type: Crdt<Handle>): Handle => {
-		const problem = hasStarted
-			? 'must be declared before its handlers, not in one'
-			: problemOf(name, type);
+	const declare = <Handle>(
+		service: string,
+		name: string,
+		{ type, options }: { readonly type: Crdt<Handle>; readonly options: TenantOptions | undefined },
+	): Handle => {
+		// With the type in its path, a version that changes the type never reads the old entries.
+		const root = `${name}: ${type?.name}`;
+		const isView = ownerOf(undefined, options).isStated && declared.has(`${service}/${root}`);
+		const problem =
+			hasStarted && !isView
+				? 'must be declared before its handlers, not in one'
+				: problemOf(name, type);
 		if (problem !== undefined) {
 			throw new FlotillaError(
 				'FLOTILLA_SERVICE_INVALID',
@@ -51,8 +63,8 @@ function create(parts: FeatureParts): FeatureInstance<CrdtEnvironment> {
 		}
 		const exchange = exchanges.get(service) ?? new Exchange(parts, service);
 		exchanges.set(service, exchange);
-		// With the type in its path, a version that changes the type never reads the old entries.
-		return type.open(exchange.store, [`${name}: ${type.name}`]);
+		declared.add(`${service}/${root}`);
+		return type.open(new TenantReplica(exchange.store, options), [root]);
 	};
 
 	const exchangeOf = (request: Fields, peer: Peer): Exchange => {
@@ -77,7 +89,7 @@ function create(parts: FeatureParts): FeatureInstance<CrdtEnvironment> {
 			}),
 		},
 		environmentOf: ({ contract }) => ({
-			crdt: (name, type) => declare(contract.name, name, type),
+			crdt: (name, type, options) => declare(contract.name, name, { type, options }),
 		}),
 		async start() {
 			hasStarted = true;

@@ -6,7 +6,8 @@ import { readWhole, writeWhole } from '../../host/whole-file.ts';
 import { crdtLimits } from './limits.ts';
 import { isShardState, type ShardState } from './shard.ts';
 
-const FORMAT = 1;
+/** From 2, paths begin with a tenant. */
+const FORMAT = 2;
 const CHECKSUM_LENGTH = 8;
 
 export interface JournalParts {

@@ -9,6 +9,8 @@ import type { Verification } from './verification.ts';
 export interface AggregateSelection {
 	readonly aggregate: string;
 	readonly id: string;
+	/** The tenant that has it. */
+	readonly tenant?: string | undefined;
 	/** As of this version. */
 	readonly version?: number | undefined;
 	/** As of this time, in milliseconds since 1970. */
@@ -111,6 +113,7 @@ export const AggregatesAdmin: AdminContract<{
 			input: objectOf<AggregateSelection>({
 				aggregate: z.string(),
 				id: z.string(),
+				tenant: z.string().optional(),
 				version: z.int().min(0).optional(),
 				atMs: z.int().min(0).optional(),
 				count: z.int().min(1).max(100),

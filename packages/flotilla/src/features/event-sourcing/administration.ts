@@ -2,6 +2,7 @@ import { type Administration, administerServices } from '../../admin/administer.
 import type { Listing, Pager } from '../../admin/page.ts';
 import { backgroundContext } from '../../context/background.ts';
 import { TraceContext } from '../../context/trace-context.ts';
+import type { TenantIds } from '../../database/tenant-ids.ts';
 import type { Host } from '../../host/host.ts';
 import type { UnitOfWork } from '../../work/unit-of-work.ts';
 import { type LogAccess, type LogWriter, logOf } from '../events/log-writer.ts';
@@ -15,6 +16,7 @@ import { verifyNext } from './verification.ts';
 export interface EventStore {
 	readonly service: string;
 	readonly unit: UnitOfWork;
+	readonly ids: TenantIds;
 	readonly repositories: readonly Repository[];
 	readonly sealer: Sealer;
 }
@@ -29,23 +31,27 @@ export function administerAggregates(
 	return administerServices(
 		AggregatesAdmin,
 		byService,
-		({ service, unit, repositories, sealer }) => ({
+		({ service, unit, ids, repositories, sealer }) => ({
 			queries: {
 				list: (_, page) =>
 					page.slice(
 						repositories.map(({ model }) => ({ aggregate: model.name })),
 						({ aggregate }) => [aggregate],
 					),
-				show: async ({ aggregate, id, version: atVersion, atMs, count: most }) => {
+				show: async ({ aggregate, id, tenant, version: atVersion, atMs, count: most }) => {
 					const repository = repositories.find(({ model }) => model.name === aggregate);
 					if (repository === undefined) return undefined;
 					const time = atMs === undefined ? undefined : { time: new Date(atMs) };
 					const moment = atVersion === undefined ? time : { version: atVersion };
 					return unit.read(context(), async (t) => {
-						const { state, version } = await repository.at(t, id, moment);
+						const { state, version } = await repository.at(t, id, moment, { tenant });
 						if (version === 0) return undefined;
 						const count = Math.min(version, most);
-						const history = await repository.history(t, id, { after: version - count, count });
+						const history = await repository.history(t, id, {
+							after: version - count,
+							count,
+							tenant,
+						});
 						return { version, state, history };
 					});
 				},
@@ -63,7 +69,8 @@ export function administerAggregates(
 					await unit.transaction(context(), undefined, async (t) => {
 						imported = 0;
 						for (const line of lines) {
-							if (await importEvent(logOf(t) as LogWriter, { service, models }, line)) imported++;
+							if (await importEvent(logOf(t) as LogWriter, { service, models, ids }, line))
+								imported++;
 						}
 					});
 					sealer.wake();

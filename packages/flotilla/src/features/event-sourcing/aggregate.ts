@@ -46,14 +46,16 @@ export function aggregate<S extends Schema, E extends AggregateEvents>(
 		'~events': Object.keys(definition.events),
 		name,
 		change: (t, id, decide, options) => repositoryOf(t).change(t, id, decide, options),
-		at: (t, id, moment) => repositoryOf(t).at(t, id, moment),
+		at: (t, id, moment, options) => repositoryOf(t).at(t, id, moment, options),
 		history: (t, id, page) => repositoryOf(t).history(t, id, page),
 	};
 	return made;
 }
 
 function compile(name: string, definition: AggregateDefinition<Schema, AggregateEvents>): Model {
-	const { evolve, retired = [], revision = 0 } = definition;
+	const { evolve, retired = [], revision = 0, allTenants = false } = definition;
+	if (typeof allTenants !== 'boolean')
+		throwInvalidAggregate(name, '`allTenants` must be true or false');
 	if (!isMemberName(name)) throwInvalidAggregate(name, `its name must be ${memberNameRule}`);
 	const events = new Map<string, LoggedType>();
 	for (const [event, given] of Object.entries(definition.events)) {
@@ -61,7 +63,7 @@ function compile(name: string, definition: AggregateDefinition<Schema, Aggregate
 			throwInvalidAggregate(name, `the name '${event}' must be ${memberNameRule}`);
 		if (typeof evolve[event] !== 'function')
 			throwInvalidAggregate(name, `\`evolve\` lacks '${event}'`);
-		events.set(event, privateType(name, event, given));
+		events.set(event, { ...privateType(name, event, given), allTenants });
 	}
 	const used = retired.find((event) => event in evolve);
 	if (used !== undefined)
@@ -70,13 +72,22 @@ function compile(name: string, definition: AggregateDefinition<Schema, Aggregate
 	const initial = compiled(name, '`initial`', () =>
 		stateJson(state, definition.initial, 'a new stream'),
 	);
-	return { name, state, initial, events, evolve, retired, revision };
+	return { name, state, initial, events, evolve, retired, revision, allTenants };
 }
 
 function privateType(aggregateName: string, name: string, given: AggregateEvent): LoggedType {
 	const options: Exclude<AggregateEvent, Schema> = '~standard' in given ? { data: given } : given;
 	// The compiler accepts a misspelt `personal`, which would leave the fields readable forever.
-	const known = ['data', 'from', 'unversioned', 'personal', 'description', 'key', 'erases'];
+	const known = [
+		'data',
+		'from',
+		'unversioned',
+		'personal',
+		'description',
+		'key',
+		'erases',
+		'allTenants',
+	];
 	const unknown = Object.keys(options).find((key) => !known.includes(key));
 	if (unknown !== undefined)
 		throwInvalidAggregate(aggregateName, `'${name}' has the unknown key '${unknown}'`);

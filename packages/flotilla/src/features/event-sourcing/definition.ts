@@ -1,5 +1,6 @@
 import type { Cause } from '../../context/cause.ts';
 import type { Principal } from '../../context/principal.ts';
+import type { TenantOptions } from '../../context/tenant-ids.ts';
 import type { EventDefinition } from '../../contract/definition.ts';
 import type { InputOf, OutputOf, Schema } from '../../contract/schema.ts';
 import type { Reader, Writer } from '../../database/session.ts';
@@ -44,6 +45,8 @@ export interface AggregateDefinition<S extends Schema, E extends AggregateEvents
 	 * a function or constant changes that they only refer to.
 	 */
 	readonly revision?: number;
+	/** Whether all tenants share its ids. Its events in the contract must say the same. Default: each tenant has its own. */
+	readonly allTenants?: boolean;
 }
 
 /** An event to append: an object with its name as the only key, such as `{ paid: { by } }`. */
@@ -61,7 +64,7 @@ export interface Versioned<State> {
 export type Moment = { readonly version: number } | { readonly time: Date };
 
 /** A page of a history. */
-export interface HistoryPage {
+export interface HistoryPage extends Pick<TenantOptions, 'tenant'> {
 	/** The version before the first wanted one. Default: 0. */
 	readonly after?: number | undefined;
 	/** The maximum number of entries, 0 to 100. Default: 100. */
@@ -89,7 +92,8 @@ export interface HistoryEntry {
 /**
  * Things of one kind whose state is the sum of their events. Each has an `id` of 1 to 255 characters, and a history in
  * the log of its service. All methods reject with `FLOTILLA_AGGREGATE_UNREADABLE` if the code cannot read a stored event,
- * and with `FLOTILLA_UNAVAILABLE` if a newer instance has stored one with a newer schema version.
+ * and with `FLOTILLA_UNAVAILABLE` if a newer instance has stored one with a newer schema version. An id belongs to its
+ * tenant: code without one gets `FLOTILLA_TENANT_REQUIRED` for an id that only a tenant has, unless it passes `tenant`.
  */
 export interface Aggregate<State, E extends AggregateEvents> extends AnyAggregate {
 	/**
@@ -106,11 +110,16 @@ export interface Aggregate<State, E extends AggregateEvents> extends AnyAggregat
 		t: Writer,
 		id: string,
 		decide: (state: State, version: number) => readonly NewEvent<E>[],
-		options?: { readonly expect?: number | undefined },
+		options?: { readonly expect?: number | undefined } & Pick<TenantOptions, 'tenant'>,
 	): Promise<Versioned<State>>;
 
 	/** Returns the current state, or that of a moment. A moment in the future gives the current one. */
-	at(t: Reader, id: string, moment?: Moment): Promise<Versioned<State>>;
+	at(
+		t: Reader,
+		id: string,
+		moment?: Moment,
+		options?: Pick<TenantOptions, 'tenant'>,
+	): Promise<Versioned<State>>;
 
 	/** Returns events with their actors, causes and effects, the oldest first. */
 	history(t: Reader, id: string, page?: HistoryPage): Promise<readonly HistoryEntry[]>;

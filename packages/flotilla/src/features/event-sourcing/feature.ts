@@ -2,6 +2,7 @@ import type { Administration } from '../../admin/administer.ts';
 import { sameJson } from '../../call/input-digest.ts';
 import type { LoggedType } from '../../contract/compile-events.ts';
 import type { Contract } from '../../contract/contract.ts';
+import { TenantIds } from '../../database/tenant-ids.ts';
 import { type FeatureInstance, type FeatureParts, feature } from '../../service/feature.ts';
 import type { AnyAggregate, Service } from '../../service/service.ts';
 import type { Feature } from '../../service/uses.ts';
@@ -11,16 +12,17 @@ import { checkSchemaVersions } from '../events/schema-versions.ts';
 import type { EventStore } from './administration.ts';
 import { checkRenamed, findDeletedEvent } from './event-names.ts';
 import type { Model } from './fold.ts';
-import { aggregatesMigration } from './migration.ts';
+import { aggregatesMigrations } from './migration.ts';
 import { modelOf, repositoriesMember, throwInvalidAggregate } from './model.ts';
 import { Repository } from './repository.ts';
 import { Sealer } from './sealer.ts';
 import { codeHashOf, SnapshotCache } from './snapshots.ts';
+import { streamIds } from './streams.ts';
 
 /** Stores the aggregates of a service. Each aggregate brings this feature along. */
 export const eventSourcing: Feature = feature({
 	name: 'eventSourcing',
-	migrations: [aggregatesMigration],
+	migrations: aggregatesMigrations,
 	create: (parts) => new EventSourcing(parts),
 });
 
@@ -43,6 +45,7 @@ class EventSourcing implements FeatureInstance {
 				`the service '${contract.name}' has no database; give it \`migrations: []\``,
 			);
 		const cache = new SnapshotCache();
+		const ids = new TenantIds(streamIds, unit.database);
 		const repositories = new Map<AnyAggregate, Repository>();
 		for (const made of aggregates) {
 			if (aggregates.find(({ name }) => name === made.name) !== made) {
@@ -56,6 +59,8 @@ class EventSourcing implements FeatureInstance {
 					model,
 					codeHash,
 					cache,
+					ids,
+					service: contract.name,
 					isShared: unit.database.shared,
 					transactionBytes: unit.database.transactionBytes,
 					limits: unit.limits,
@@ -67,6 +72,7 @@ class EventSourcing implements FeatureInstance {
 		this.#stores.push({
 			service: contract.name,
 			unit,
+			ids,
 			repositories: [...repositories.values()],
 			sealer,
 		});
@@ -148,6 +154,9 @@ export function withContract(model: Model, contract: Contract): Model {
 				model.name,
 				`${published.address} is not stored: its reach is 'every instance'`,
 			);
+		}
+		if ((published.allTenants ?? false) !== model.allTenants) {
+			throwInvalidAggregate(model.name, `it and ${published.address} must agree on \`allTenants\``);
 		}
 		const { unversioned = published.unversioned, personal = published.personal } = own;
 		const upcasters = own.upcasters.length > 0 ? own.upcasters : published.upcasters;

@@ -17,6 +17,7 @@ export interface Model {
 	readonly evolve: Readonly<Record<string, (state: unknown, data: unknown) => unknown>>;
 	readonly retired: readonly string[];
 	readonly revision: number;
+	readonly allTenants: boolean;
 }
 
 /** An event as `evolve` takes it. */

@@ -1,4 +1,5 @@
 import { hex } from '../../context/hex.ts';
+import { givenId } from '../../context/tenant-ids.ts';
 import type { Cryptography } from '../../host/cryptography.ts';
 import type { SqlRow } from '../../host/database.ts';
 import type { StreamEvent } from '../events/log.ts';
@@ -20,7 +21,8 @@ export function eventHash(
 		version,
 		id,
 		event.event,
-		orderingKey,
+		// The stream has the tenant, and earlier releases had none in their keys.
+		givenId(orderingKey),
 		emittedAtMs,
 		context,
 		data,

@@ -4,7 +4,7 @@ import type { Migration } from '../../database/migration.ts';
  * The tables beside the log: the last event of each stream, one snapshot of each, the hash of the chain at some
  * positions, and the names of the events that streams may have.
  */
-export const aggregatesMigration: Migration = {
+const tables: Migration = {
 	name: 'flotilla-0021-aggregates',
 	sql: `
 create table flotilla_streams (
@@ -25,3 +25,12 @@ create table flotilla_seals (position bigint primary key, hash text not null);
 create table flotilla_event_names (kind text not null, name text not null, primary key (kind, name));
 `,
 };
+
+/** Shows whether any tenant has a stream: see `TenantIds`. */
+const tenantsIndex: Migration = {
+	name: 'flotilla-0063-streams-of-tenants',
+	sql: `create index flotilla_streams_of_tenants on flotilla_streams (stream)
+	where replace(stream, '@tenant=', '') <> stream and substr(stream, length(stream) - 7) <> '@tenant=';`,
+};
+
+export const aggregatesMigrations: readonly Migration[] = [tables, tenantsIndex];

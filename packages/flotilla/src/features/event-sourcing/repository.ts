@@ -2,7 +2,9 @@ import type { CallContext } from '../../call/call-context.ts';
 import { sameJson } from '../../call/input-digest.ts';
 import type { Context } from '../../context/context.ts';
 import { originOf, readOrigin } from '../../context/origin.ts';
+import { type Owner, ownerOf, principalFor, type TenantOptions } from '../../context/tenant-ids.ts';
 import { DeclaredError } from '../../contract/declared-error.ts';
+import type { TenantIds } from '../../database/tenant-ids.ts';
 import { isFlotillaError } from '../../errors/flotilla-error.ts';
 import type { SqlSession } from '../../host/database.ts';
 import { formatLimits } from '../../host/format-limits.ts';
@@ -27,6 +29,8 @@ import { readSnapshot, type Snapshot, type SnapshotCache, writeSnapshot } from '
 import { stateChanges } from './state-changes.ts';
 import { dropEmptyHead, type Head, lockHead, lockNewHead, moveHead, readHead } from './streams.ts';
 
+type OfTenant = Pick<TenantOptions, 'tenant'>;
+
 const skipsAfterWrongGuess = 32;
 
 export interface RepositoryParts {
@@ -34,6 +38,8 @@ export interface RepositoryParts {
 	readonly model: Model;
 	readonly codeHash: string;
 	readonly cache: SnapshotCache;
+	readonly ids: TenantIds;
+	readonly service: string;
 	/** Whether other transactions write at the same time. */
 	readonly isShared: boolean;
 	/** See `Database`. */
@@ -59,20 +65,27 @@ export class Repository implements Omit<Aggregate<unknown, AggregateEvents>, key
 		t: object,
 		id: string,
 		decide: (state: unknown, version: number) => readonly object[],
-		{ expect }: { readonly expect?: number | undefined } = {},
+		options: { readonly expect?: number | undefined } & OfTenant = {},
 	): Promise<Versioned<unknown>> {
-		const { model, isShared } = this.#parts;
-		const [log, stream] = [logOf(t), this.#streamOf(id)];
-		if (!('inTurn' in log)) throw new TypeError(`${stream} cannot change in \`read\`. Use \`tx\`.`);
+		const { model, isShared, ids, service } = this.#parts;
+		const [log, name, { expect }] = [logOf(t), this.#streamOf(id), options];
+		if (!('inTurn' in log)) throw new TypeError(`${name} cannot change in \`read\`. Use \`tx\`.`);
 		const { session, context } = log.access;
+		const owner = this.#ownerOf(context, options);
+		const origin = { trace: context.trace, principal: principalFor(context, owner, service) };
 		return log.inTurn(async () => {
+			const { id: stream, tenant } = await ids.resolve(session, owner, name);
 			const head = await (isShared ? this.#lock(session, stream) : readHead(session, stream));
 			if (expect !== undefined) rejectStale(context, { id, version: head.version }, expect);
 			let replay = await this.#load(log.access, head);
 			const emitted = decidedEvents(model, decide(replay.state(), head.version)).map(
-				({ type, data }) => ({ type, event: log.emission.make(type, data, id) }),
+				({ type, data }) => ({
+					type,
+					event: log.emission.make(type, data, { key: id, tenant }),
+					tenant: owner.tenant,
+				}),
 			);
-			const events = await linked(log, head, emitted);
+			const events = await linked(log, head, emitted, originOf(origin, context.cause));
 			await replay.apply(events);
 			// Checks the new state before the first event is written.
 			let state = replay.state();
@@ -90,8 +103,13 @@ export class Repository implements Omit<Aggregate<unknown, AggregateEvents>, key
 		});
 	}
 
-	at(t: object, id: string, moment: Moment | undefined): Promise<Versioned<unknown>> {
-		return this.#reading(t, id, async (access, head) => {
+	at(
+		t: object,
+		id: string,
+		moment: Moment | undefined,
+		options?: OfTenant,
+	): Promise<Versioned<unknown>> {
+		return this.#reading(t, { ...options, id }, async (access, head) => {
 			const replay = await this.#load(access, head, untilOf(head, moment));
 			if (replay.version === head.version) this.#keep(replay, head);
 			return { state: replay.state(), version: replay.version };
@@ -101,11 +119,11 @@ export class Repository implements Omit<Aggregate<unknown, AggregateEvents>, key
 	history(
 		t: object,
 		id: string,
-		{ after = 0, count = aggregateLimits.readBatchSize }: HistoryPage = {},
+		{ after = 0, count = aggregateLimits.readBatchSize, ...options }: HistoryPage = {},
 	): Promise<readonly HistoryEntry[]> {
 		checkWhole('after', after);
 		checkWhole('count', count, aggregateLimits.readBatchSize);
-		return this.#reading(t, id, async (access, head) => {
+		return this.#reading(t, { ...options, id }, async (access, head) => {
 			const replay = await this.#load(access, head, untilOf(head, { version: after }));
 			const entries: HistoryEntry[] = [];
 			let before = replay.state();
@@ -168,12 +186,16 @@ export class Repository implements Omit<Aggregate<unknown, AggregateEvents>, key
 
 	#reading<T>(
 		t: object,
-		id: string,
+		{ id, ...options }: OfTenant & { readonly id: string },
 		work: (access: LogAccess, head: Head) => Promise<T>,
 	): Promise<T> {
-		const [log, stream] = [logOf(t), this.#streamOf(id)];
-		const read = async (): Promise<T> =>
-			work(log.access, await readHead(log.access.session, stream));
+		const [log, name] = [logOf(t), this.#streamOf(id)];
+		const { session, context } = log.access;
+		const owner = this.#ownerOf(context, options);
+		const read = async (): Promise<T> => {
+			const { id: stream } = await this.#parts.ids.resolve(session, owner, name);
+			return work(log.access, await readHead(session, stream));
+		};
 		return 'inTurn' in log ? log.inTurn(read) : read();
 	}
 
@@ -226,6 +248,11 @@ export class Repository implements Omit<Aggregate<unknown, AggregateEvents>, key
 		return true;
 	}
 
+	#ownerOf(context: Context, { tenant }: OfTenant): Owner {
+		const { allTenants } = this.#parts.model;
+		return ownerOf(context, allTenants ? { allTenants } : { tenant });
+	}
+
 	#streamOf(id: string): string {
 		const { name } = this.#parts.model;
 		if (typeof id === 'string' && id !== '' && id.length <= formatLimits.orderingKeyLength)
@@ -241,9 +268,9 @@ async function linked(
 	log: LogWriter,
 	head: Head,
 	emitted: readonly EmittedEvent[],
+	origin: string,
 ): Promise<readonly StreamEvent[]> {
-	const { context, crypto } = log.access;
-	const origin = originOf(context, context.cause);
+	const { crypto } = log.access;
 	const events: StreamEvent[] = [];
 	for (const one of emitted) {
 		const previous = events.at(-1) ?? head;

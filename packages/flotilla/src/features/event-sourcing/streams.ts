@@ -1,9 +1,16 @@
 import { batched, forKey, rowSource } from '../../database/batched-rows.ts';
 import { issue } from '../../database/issue.ts';
 import { sql } from '../../database/sql.ts';
+import type { IdKind } from '../../database/tenant-ids.ts';
 import type { BatchKind, SqlRow, SqlSession } from '../../host/database.ts';
 import { columns, type StoredEvent, type StreamEvent, toEvent } from '../events/log.ts';
 import { aggregateLimits } from './limits.ts';
+
+export const streamIds: IdKind = {
+	name: 'stream',
+	table: sql`flotilla_streams`,
+	column: sql`stream`,
+};
 
 /** The last event of a stream. */
 export type Head = Pick<StreamEvent, 'stream' | 'version' | 'hash' | 'emittedAtMs'>;

@@ -6,10 +6,14 @@ import { z } from 'zod';
 import { ManualClock } from '../../call/testing-manual-clock.ts';
 import { contract } from '../../contract/contract.ts';
 import type { Reader, Writer } from '../../database/session.ts';
+import { TenantIds } from '../../database/tenant-ids.ts';
 import { nodeHost } from '../../node/node-host.ts';
 import { run } from '../../run/run.ts';
 import { app } from '../../service/app.ts';
 import { type AnyAggregate, service } from '../../service/service.ts';
+import type { Model } from './fold.ts';
+import { streamIds } from './streams.ts';
+import type { importEvent } from './transfer.ts';
 
 const Bank = contract('bank', {
 	version: 1,
@@ -79,4 +83,10 @@ export async function openBank(
 			fleet = await start(listed);
 		},
 	};
+}
+
+/** The target of an import into the bank. */
+export function importTarget(...models: readonly Model[]): Parameters<typeof importEvent>[1] {
+	const ids = new TenantIds(streamIds, { notify: () => {}, onNotify: () => {} });
+	return { service: 'bank', models, ids };
 }

@@ -7,7 +7,7 @@ import { type LogWriter, logOf } from '../events/log-writer.ts';
 import { aggregate } from './aggregate.ts';
 import { eventHash } from './hash-chain.ts';
 import { modelOf } from './model.ts';
-import { openBank, type RunningBank } from './testing-bank.ts';
+import { importTarget, openBank, type RunningBank } from './testing-bank.ts';
 import { exportEvents, importEvent } from './transfer.ts';
 
 const Card = aggregate('card', {
@@ -30,11 +30,7 @@ const exported = ({ read }: RunningBank, hasKeys = true) =>
 const importing = ({ tx }: RunningBank, events: readonly object[]) =>
 	tx(async (t) => {
 		for (const event of events)
-			await importEvent(
-				logOf(t) as LogWriter,
-				{ service: 'bank', models: [modelOf(Card)] },
-				JSON.stringify(event),
-			);
+			await importEvent(logOf(t) as LogWriter, importTarget(modelOf(Card)), JSON.stringify(event));
 	});
 
 test('an import rejects an event that would stay unusable forever, even with a matching hash', async () => {

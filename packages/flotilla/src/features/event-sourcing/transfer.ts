@@ -1,7 +1,11 @@
-import { readOrigin } from '../../context/origin.ts';
+import { readOrigin, tenantOf } from '../../context/origin.ts';
+import { isTenant } from '../../context/principal.ts';
+import { givenId, tenantOfId } from '../../context/tenant-ids.ts';
 import { isExactJson } from '../../contract/json-value.ts';
 import { isSchemaVersion } from '../../contract/upcast.ts';
+import type { TenantIds } from '../../database/tenant-ids.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
+import type { SqlSession } from '../../host/database.ts';
 import { formatLimits } from '../../host/format-limits.ts';
 import { limitTable } from '../../limits.ts';
 import { isObject } from '../../transport/fields.ts';
@@ -40,6 +44,12 @@ export async function exportEvents(
 	});
 }
 
+interface ImportTarget {
+	readonly service: string;
+	readonly models: readonly Model[];
+	readonly ids: TenantIds;
+}
+
 /**
  * Appends a line of an export at a new position. Returns false if its stream has it already.
  *
@@ -47,7 +57,7 @@ export async function exportEvents(
  */
 export async function importEvent(
 	log: LogWriter,
-	{ service, models }: { readonly service: string; readonly models: readonly Model[] },
+	{ service, models, ids }: ImportTarget,
 	line: string,
 ): Promise<boolean> {
 	const { session, crypto } = log.access;
@@ -74,8 +84,23 @@ export async function importEvent(
 	await log.append([event]);
 	moveHead(session, event);
 	const type = model.events.get(name);
-	if (type?.erases) await log.erase({ type, event }, data);
+	const tenant = model.allTenants ? undefined : tenantOf(event.context);
+	if (tenant !== undefined) {
+		await noteTenant(session, ids, { tenant, id: stream });
+		if (event.person) await noteTenant(session, log.access.persons, { tenant, id: event.person });
+	}
+	if (type?.erases) await log.erase({ type, event, tenant }, data);
 	return true;
+}
+
+/** An id of a tenant that is stored without it comes from an earlier release. */
+async function noteTenant(
+	session: SqlSession,
+	ids: TenantIds,
+	{ tenant, id }: { readonly tenant: string; readonly id: string },
+): Promise<void> {
+	if (tenantOfId(id) === undefined) await ids.addEarlier(session, tenant, id);
+	else ids.fresh(tenant, givenId(id));
 }
 
 /** Stores the key of a line. An erased person stays erased, whatever an older export holds. */
@@ -99,11 +124,14 @@ async function importSecret(
 
 /** Whether the readers of a log can handle an event, which nothing removes again. Throws on malformed JSON. */
 function isUsable({ id, stream, orderingKey, emittedAtMs, data, context }: StreamEvent): boolean {
-	const streamId = stream.slice(stream.indexOf('/') + 1);
+	const streamId = givenId(stream.slice(stream.indexOf('/') + 1));
 	return (
 		id !== '' &&
 		streamId !== '' &&
-		[id, streamId, orderingKey].every(({ length }) => length <= formatLimits.orderingKeyLength) &&
+		[stream, orderingKey].map(tenantOfId).every((one) => one === undefined || isTenant(one)) &&
+		[id, streamId, givenId(orderingKey)].every(
+			({ length }) => length <= formatLimits.orderingKeyLength,
+		) &&
 		new Date(emittedAtMs).getTime() >= 0 &&
 		data.length <= limitTable.eventLength.max &&
 		isObject(JSON.parse(data)) &&

@@ -7,7 +7,7 @@ import { given } from '../../testing/given.ts';
 import { type LogWriter, logOf } from '../events/log-writer.ts';
 import { aggregate } from './aggregate.ts';
 import { modelOf } from './model.ts';
-import { openBank, type RunningBank } from './testing-bank.ts';
+import { importTarget, openBank, type RunningBank } from './testing-bank.ts';
 import { exportEvents, importEvent } from './transfer.ts';
 
 const timesTen: Upcaster = ({ by }) => ({ by: Number(by) * 10 });
@@ -49,7 +49,7 @@ test('each event passes the upcasters from its own version on, also after an exp
 
 	const events = await bank.read((t) => exportEvents(logOf(t).access, 0, false));
 	const target = await openBank(opened, V3);
-	const into = { service: 'bank', models: [modelOf(V3)] };
+	const into = importTarget(modelOf(V3));
 	const importing = (event: object) =>
 		target.tx((t) => importEvent(logOf(t) as LogWriter, into, JSON.stringify(event)));
 	await assert.rejects(importing({ ...events[0], schemaVersion: 2 }), /does not match its hash/);
@@ -153,7 +153,7 @@ test('an import erases the person of an event whose key has been renamed since',
 	// A running service takes the key from its contract.
 	const model = modelOf(After);
 	const type = { ...(model.events.get('forgotten') ?? assert.fail()), key: 'holder' };
-	const into = { service: 'bank', models: [{ ...model, events: new Map([['forgotten', type]]) }] };
+	const into = importTarget({ ...model, events: new Map([['forgotten', type]]) });
 	await target.tx((t) => importEvent(logOf(t) as LogWriter, into, JSON.stringify(event)));
 	assert.deepEqual(target.rows('select person from flotilla_persons'), [['o']]);
 });

@@ -1,4 +1,5 @@
 import type { Cancellation } from '../../context/cancellation.ts';
+import { isUnstated, type Owner, tenantRequired } from '../../context/tenant-ids.ts';
 import type { EventType } from '../../contract/compile-events.ts';
 import type { Contract } from '../../contract/contract.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
@@ -16,6 +17,8 @@ import { retryWhileUnavailable } from './retry-while-unavailable.ts';
 export interface EventStreamParts {
 	readonly emitter: Contract;
 	readonly log: FollowedLog;
+	/** Whose events to read. Stated without a tenant: those of all. */
+	readonly owner: Owner;
 	readonly clock: Clock;
 	readonly cancellation: Cancellation;
 }
@@ -31,6 +34,10 @@ export async function* streamEvents(
 	const { emitter, log } = parts;
 	const types = typesOf(emitter, only);
 	const wanted = { events: [...types.keys()], count: eventLimits.readBatchSize };
+	// An event may have been stored for a tenant before it was declared for all.
+	const tenant = types.values().some(({ allTenants }) => allTenants)
+		? undefined
+		: parts.owner.tenant;
 	let cursor = await retryWhileUnavailable(parts, () => markBefore(from, parts));
 	// The cursor also passes events that the consumer does not get. It does not matter if those are lost.
 	const shown = { mark: cursor };
@@ -39,7 +46,7 @@ export async function* streamEvents(
 		const request: PageRequest = {
 			...wanted,
 			after: cursor.position,
-			key: isLive ? undefined : key,
+			...(!isLive && key !== undefined && { key, tenant }),
 		};
 		const page = await retryWhileUnavailable(parts, () => log.page(request));
 		const standing = standingOf(cursor, page);
@@ -69,18 +76,26 @@ interface Reading extends EventStreamParts, Pick<PageRequest, 'key'> {
 /** Yields the wanted events of a page, and returns the position that it has reached. */
 async function* eventsOf(
 	page: Page,
-	{ clock, cancellation, types, key, shown }: Reading,
+	{ clock, cancellation, types, key, owner, shown }: Reading,
 ): AsyncGenerator<RecordedEvent, number, undefined> {
 	const staleAtMs = clock.monotonicMs() + streamingLimits.personalPageTtlMs;
 	for (const event of page.events) {
 		if (cancellation.reason !== undefined) throw cancellation.reason;
 		if (key !== undefined && event.orderingKey !== key) continue;
 		const type = types.get(event.event) as EventType;
+		if (!isFor(owner, type, event)) continue;
 		if (type.personal !== undefined && clock.monotonicMs() >= staleAtMs) return event.position - 1;
 		shown.mark = markAt(page, event.position);
 		yield await streamed(type, event, shown.mark);
 	}
 	return page.until;
+}
+
+/** @throws {FlotillaError} `FLOTILLA_TENANT_REQUIRED` */
+function isFor(owner: Owner, type: EventType, { tenant }: PageEvent): boolean {
+	if (type.allTenants || tenant === owner.tenant) return true;
+	if (isUnstated(owner)) throw tenantRequired(`A stream has reached ${type.address} of a tenant`);
+	return owner.tenant === undefined;
 }
 
 /** The wanted events, by address. */

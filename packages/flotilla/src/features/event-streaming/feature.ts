@@ -1,5 +1,8 @@
+import { CallContext } from '../../call/call-context.ts';
 import { Cancellation } from '../../context/cancellation.ts';
+import type { Context } from '../../context/context.ts';
 import { currentContext } from '../../context/current.ts';
+import { type Owner, ownerOf } from '../../context/tenant-ids.ts';
 import type { Contract } from '../../contract/contract.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { EventReaderOptions, RecordedEvent } from '../../service/event-stream.ts';
@@ -27,6 +30,13 @@ export const eventStreaming: Feature = feature({
 	create: (parts) => new Streams(parts),
 });
 
+/** Code that works for no caller, such as a leader, follows the whole log as a projection does. */
+function readerOf(context: Context | undefined, options: EventReaderOptions): Owner {
+	const owner = ownerOf(context, options);
+	const hasCaller = context instanceof CallContext || context?.principal !== undefined;
+	return hasCaller ? owner : { ...owner, isStated: true };
+}
+
 class Streams implements FeatureInstance {
 	readonly handlers: Readonly<Record<string, PeerHandler>> = {
 		'log-page': this.#handler((log, fields) =>
@@ -34,6 +44,7 @@ class Streams implements FeatureInstance {
 				after: whole(fields, 'after'),
 				events: texts(fields, 'events'),
 				key: optional(fields, 'key', text),
+				tenant: optional(fields, 'tenant', text),
 				count: whole(fields, 'count'),
 			}),
 		),
@@ -98,12 +109,17 @@ class Streams implements FeatureInstance {
 				`A stream of '${name}' did not begin: its \`key\` is undefined. Leave it out to get all keys.`,
 			);
 		}
+		const context = currentContext();
+		const owner = readerOf(context, options);
 		const aborted = options.signal && Cancellation.follow(options.signal);
-		const call = currentContext()?.cancellation;
+		const call = context?.cancellation;
 		using any = Cancellation.any([aborted?.cancellation, call, this.#closing]);
 		const { cancellation } = any;
 		try {
-			yield* streamEvents({ ...source, cancellation, clock: this.#parts.host.clock }, options);
+			yield* streamEvents(
+				{ ...source, owner, cancellation, clock: this.#parts.host.clock },
+				options,
+			);
 		} catch (error) {
 			// A handler must not take the end of its call for the end of the events.
 			if (error !== cancellation.reason || error === call?.reason) throw error;

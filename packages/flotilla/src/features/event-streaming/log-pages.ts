@@ -1,5 +1,7 @@
 import { tenantOf } from '../../context/origin.ts';
-import { sql } from '../../database/sql.ts';
+import { givenId, storedId } from '../../context/tenant-ids.ts';
+import { type Sql, sql } from '../../database/sql.ts';
+import { isOfAnyTenant } from '../../database/tenant-ids.ts';
 import type { Cryptography } from '../../host/cryptography.ts';
 import type { SqlSession } from '../../host/database.ts';
 import type { Service } from '../../service/service.ts';
@@ -18,6 +20,8 @@ export interface PageRequest {
 	readonly events: readonly string[];
 	/** The ordering key to read. Default: all keys. */
 	readonly key?: string | undefined;
+	/** Leaves out the same `key` of other tenants. Default: that of all. */
+	readonly tenant?: string | undefined;
 	/** The most events, 1 to `eventLimits.readBatchSize`. */
 	readonly count: number;
 }
@@ -46,7 +50,7 @@ export async function readPage(
 	request: PageRequest,
 ): Promise<Page> {
 	const { after, events, key, count } = request;
-	const ofKey = key === undefined ? sql`` : sql`and ordering_key = ${key}`;
+	const ofKey = key === undefined ? sql`` : sql`and position in (${positionsOfKey(key, request)})`;
 	const wanted = sql`position > ${after} and ${rowsOfEvents(service, events)} ${ofKey}`;
 	const scanned =
 		key === undefined ? eventLimits.readBatchSize : streamingLimits.eventsScannedPerKey;
@@ -76,13 +80,26 @@ export async function readPage(
 	const stored = rows.filter(({ position }) => position !== null).map(toEvent);
 	const found = await revealPersonal(session, crypto, stored);
 	return {
-		events: found.map((event) => forReaders(asPublished(service, event))),
+		events: found.map((event) =>
+			forReaders(asPublished(service, { ...event, orderingKey: givenId(event.orderingKey) })),
+		),
 		until: Math.max(after, Number(rows[0]?.read_until)),
 		first: Number(rows[0]?.deleted_until) + 1,
 		head: Number(rows[0]?.head),
 		headEpoch: String(rows[0]?.head_epoch),
 		epochs: toEpochs(rows[0]?.epochs),
 	};
+}
+
+/** Each part of the union uses the index of keys. */
+function positionsOfKey(key: string, { after, tenant }: PageRequest): Sql {
+	const scanned = sql`
+		select position from flotilla_log where position > ${after} and position <= (select scanned_until from scan)`;
+	const ofTenants =
+		tenant === undefined
+			? isOfAnyTenant(sql`ordering_key`, key)
+			: sql`ordering_key = ${storedId(tenant, key)}`;
+	return sql`${scanned} and ordering_key = ${storedId(undefined, key)} union all ${scanned} and ${ofTenants}`;
 }
 
 function forReaders({

@@ -25,6 +25,8 @@ export interface LoggedEvent {
 	/** `orders@1/placed` */
 	readonly event: string;
 	readonly orderingKey: string;
+	/** The tenant of the emitting call. */
+	readonly tenant?: string | undefined;
 	/** JSON. */
 	readonly data: string;
 	readonly schemaVersion?: number | undefined;
@@ -35,7 +37,7 @@ export interface LoggedEvent {
 
 /** Selects events. */
 export interface LogFilter {
-	/** Only the events with this ordering key. */
+	/** Only the events with this ordering key, in any tenant. */
 	readonly key?: string | undefined;
 	/** Start with the last this many events of each log, instead of its beginning. */
 	readonly last?: number | undefined;
@@ -57,6 +59,7 @@ const LoggedEvent = objectOf<LoggedEvent>({
 	id: z.string(),
 	event: z.string(),
 	orderingKey: z.string(),
+	tenant: z.string().optional(),
 	data: z.string(),
 	schemaVersion: z.int().optional(),
 	context: z.string(),

@@ -1,7 +1,10 @@
 import { type Administration, administerServices } from '../../admin/administer.ts';
 import { type AdministeredQueue, readQueue } from '../../admin/administered-queue.ts';
 import type { Listing, Pager } from '../../admin/page.ts';
+import { tenantOf } from '../../context/origin.ts';
+import { givenId, storedId } from '../../context/tenant-ids.ts';
 import { sql } from '../../database/sql.ts';
+import { isOfAnyTenant } from '../../database/tenant-ids.ts';
 import type { SqlSession } from '../../host/database.ts';
 import {
 	EventsAdmin,
@@ -40,7 +43,10 @@ async function readLog(
 	{ key, last }: LogFilter,
 	page: Pager,
 ): Promise<Listing<LoggedEvent>> {
-	const ofKey = key === undefined ? sql`` : sql`and ordering_key = ${key}`;
+	const ofKey =
+		key === undefined
+			? sql``
+			: sql`and (ordering_key = ${storedId(undefined, key)} or ${isOfAnyTenant(sql`ordering_key`, key)})`;
 	const after =
 		page.after === undefined && last !== undefined
 			? sql`coalesce((
@@ -50,5 +56,10 @@ async function readLog(
 	const { rows } = await session.query(sql`
 		select ${columns} from flotilla_log where position > ${after} ${ofKey}
 		order by position limit ${page.count}`);
-	return page.of(rows.map(toEvent), ({ emittedAtMs, position }) => [emittedAtMs, position]);
+	const events = rows.map(toEvent).map((event) => ({
+		...event,
+		orderingKey: givenId(event.orderingKey),
+		tenant: tenantOf(event.context),
+	}));
+	return page.of(events, ({ emittedAtMs, position }) => [emittedAtMs, position]);
 }

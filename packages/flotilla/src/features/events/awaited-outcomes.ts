@@ -1,5 +1,6 @@
 import { CallContext } from '../../call/call-context.ts';
 import type { Context } from '../../context/context.ts';
+import { givenId, storedId } from '../../context/tenant-ids.ts';
 import { InFlight } from '../../host/in-flight.ts';
 import type { ChangeSignal, Watcher } from './change-signal.ts';
 import { eventLimits } from './limits.ts';
@@ -22,10 +23,11 @@ export class AwaitedOutcomes {
 	committed(context: Context, [first]: readonly LogEvent[]): void {
 		if (first === undefined || !(context instanceof CallContext)) return;
 		if (context.operation.http?.awaitOutcome === undefined) return;
-		const name = nameOf(context, first.orderingKey);
+		const key = givenId(first.orderingKey);
+		const name = nameOf(context, key);
 		// An earlier command of the same trace has a watcher that this commit has woken.
 		if (this.#watchers.has(name)) return;
-		this.#watchers.set(name, this.#changes.watch(first.orderingKey));
+		this.#watchers.set(name, this.#changes.watch(key, context.principal?.tenant));
 		if (this.#watchers.size > eventLimits.awaitedOutcomes) {
 			this.#remove(this.#watchers.oldestKey as string)?.close();
 		}
@@ -44,6 +46,6 @@ export class AwaitedOutcomes {
 	}
 }
 
-function nameOf({ trace }: Context, key: string): string {
-	return `${trace.traceId} ${key}`;
+function nameOf({ trace, principal }: Context, key: string): string {
+	return `${trace.traceId} ${storedId(principal?.tenant, key)}`;
 }

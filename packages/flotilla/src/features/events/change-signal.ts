@@ -1,11 +1,13 @@
 import type { Cancellation } from '../../context/cancellation.ts';
+import { givenId, tenantOfId } from '../../context/tenant-ids.ts';
 import type { Clock } from '../../host/clock.ts';
 import { formatLimits } from '../../host/format-limits.ts';
 import { InFlight } from '../../host/in-flight.ts';
 
-/** Notifies the watchers of an ordering key after a commit. */
+/** Notifies the watchers of an ordering key after a commit. An event without a tenant concerns those of all tenants. */
 export class ChangeSignal {
-	readonly #watchers = new InFlight<string, Set<Watcher>>();
+	/** With their tenants, by the key without its tenant. */
+	readonly #watchers = new InFlight<string, Map<Watcher, string | undefined>>();
 	readonly #clock: Clock;
 
 	constructor(clock: Clock) {
@@ -19,19 +21,24 @@ export class ChangeSignal {
 	/** Notifies the watchers of these keys; `undefined`: of all. */
 	changed(keys: readonly string[] | undefined): void {
 		for (const key of keys ?? this.#watchers.keys()) {
-			for (const watcher of this.#watchers.get(key) ?? []) watcher.wake();
+			const watchers = this.#watchers.get(keys === undefined ? key : givenId(key));
+			const owner = keys && watchers && tenantOfId(key);
+			for (const [watcher, tenant = owner] of watchers ?? []) {
+				if (owner === undefined || owner === tenant) watcher.wake();
+			}
 		}
 	}
 
-	watch(key: string): Watcher {
-		const watchers = this.#watchers.get(key) ?? new Set();
+	/** @param tenant Without one, the key of any tenant wakes the watcher. */
+	watch(key: string, tenant?: string): Watcher {
+		const watchers = this.#watchers.get(key) ?? new Map();
 		this.#watchers.set(key, watchers);
 		const watcher = new Watcher(this.#clock, () => {
 			watchers.delete(watcher);
 			const last = watchers.size === 0 && this.#watchers.get(key) === watchers;
 			if (last) this.#watchers.delete(key);
 		});
-		watchers.add(watcher);
+		watchers.set(watcher, tenant);
 		return watcher;
 	}
 }

@@ -1,6 +1,7 @@
 import type { Context } from '../../context/context.ts';
 import { uuidV7 } from '../../context/identifiers.ts';
 import { originOf } from '../../context/origin.ts';
+import { storedId } from '../../context/tenant-ids.ts';
 import type { EventType, LoggedType } from '../../contract/compile-events.ts';
 import { storedJson } from '../../contract/stored-json.ts';
 import { schemaVersionOf } from '../../contract/upcast.ts';
@@ -28,6 +29,14 @@ export interface EmissionParts {
 export interface EmittedEvent {
 	readonly type: LoggedType;
 	readonly event: LogEvent;
+	/** The tenant of its person. */
+	readonly tenant: string | undefined;
+}
+
+/** The key of an event whose type names none, and the tenant of its key. */
+interface Keyed {
+	readonly key: string;
+	readonly tenant: string | undefined;
 }
 
 /** The events of one run of a transaction. */
@@ -75,13 +84,14 @@ export class Emission {
 
 	#add(type: EventType, data: unknown): void {
 		this.nesting.noteWork();
-		const event = this.make(type, data);
-		if (type.reach === 'durable') this.#events.push({ type, event });
+		const tenant = type.allTenants ? undefined : this.#parts.context.principal?.tenant;
+		const event = this.make(type, data, { key: '', tenant });
+		if (type.reach === 'durable') this.#events.push({ type, event, tenant });
 		else this.broadcasts.push(event);
 	}
 
-	/** Validates and counts an event, without collecting it. @param key The ordering key, if the type names none. */
-	make(type: LoggedType, data: unknown, key = ''): LogEvent {
+	/** Validates and counts an event, without collecting it. */
+	make(type: LoggedType, data: unknown, keyed: Keyed): LogEvent {
 		if (this.#closed) {
 			const message = `The event ${type.address} was emitted after its transaction had ended, and is lost.`;
 			throw new FlotillaError('FLOTILLA_TX_CLOSED', message);
@@ -93,7 +103,7 @@ export class Emission {
 				`its transaction has ${limits.eventsPerTransaction} events already (limit 'eventsPerTransaction')`,
 			);
 		}
-		const event = eventOf(type, data, key, this.#parts);
+		const event = eventOf(type, data, keyed, this.#parts);
 		this.#count++;
 		return event;
 	}
@@ -102,7 +112,7 @@ export class Emission {
 function eventOf(
 	type: LoggedType,
 	data: unknown,
-	key: string,
+	{ key, tenant }: Keyed,
 	parts: EmissionParts,
 ): LogEvent & WithCheckedData {
 	const { context, clock, random, limits } = parts;
@@ -126,7 +136,7 @@ function eventOf(
 	return {
 		id: uuidV7(clock, random),
 		event: type.address,
-		orderingKey,
+		orderingKey: storedId(tenant, orderingKey),
 		data: stored.json,
 		schemaVersion: schemaVersionOf(type),
 		context: originOf(context),

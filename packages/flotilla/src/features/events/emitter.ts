@@ -1,6 +1,7 @@
 import type { Context } from '../../context/context.ts';
 import type { Contract } from '../../contract/contract.ts';
 import type { Nesting } from '../../database/savepoints.ts';
+import { TenantIds } from '../../database/tenant-ids.ts';
 import type { SqlSession } from '../../host/database.ts';
 import type { Host } from '../../host/host.ts';
 import type { Telemetry } from '../../telemetry/telemetry.ts';
@@ -14,6 +15,7 @@ import type { LogDispatcher } from './log-dispatcher.ts';
 import { LogEpochs } from './log-epochs.ts';
 import { type LogHandle, LogWriter, logMember } from './log-writer.ts';
 import { Mentions } from './mentions.ts';
+import { personIds } from './persons.ts';
 import { readersMessage } from './readers.ts';
 import { latest, tokenText } from './token.ts';
 
@@ -39,10 +41,12 @@ export class Emitter implements TransactionPart {
 	readonly #parts: EmitterParts;
 	readonly #types: EmissionParts['types'];
 	readonly #mentions = new Mentions();
+	readonly #persons: TenantIds;
 
 	constructor(parts: EmitterParts) {
 		this.#parts = parts;
 		this.#types = Object.fromEntries(parts.contract.events);
+		this.#persons = new TenantIds(personIds, parts.unit.database);
 		this.changes = new ChangeSignal(parts.host.clock);
 		this.outcomes = new AwaitedOutcomes(this.changes);
 		this.epochs = new LogEpochs({ ...parts, database: parts.unit.database });
@@ -63,7 +67,8 @@ export class Emitter implements TransactionPart {
 		});
 		const mentions = this.#mentions;
 		const isShared = unit.database.shared;
-		const log = new LogWriter({ session, context, crypto, mentions }, emission, isShared);
+		const access = { session, context, crypto, mentions, persons: this.#persons };
+		const log = new LogWriter(access, emission, isShared);
 		const token = (): string =>
 			tokenText({
 				service: contract.name,
@@ -86,7 +91,9 @@ export class Emitter implements TransactionPart {
 	read(context: Context, session: SqlSession): object | undefined {
 		if (!this.#parts.hasAggregates) return undefined;
 		const { crypto } = this.#parts.host;
-		const log: LogHandle = { access: { session, context, crypto, mentions: this.#mentions } };
+		const log: LogHandle = {
+			access: { session, context, crypto, mentions: this.#mentions, persons: this.#persons },
+		};
 		return { [logMember]: log };
 	}
 

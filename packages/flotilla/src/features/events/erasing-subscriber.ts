@@ -1,4 +1,5 @@
 import { stackOf } from '../../call/failure.ts';
+import { storedId, tenantMark } from '../../context/tenant-ids.ts';
 import type { EventType } from '../../contract/compile-events.ts';
 import { singleStatement } from '../../database/single-statement.ts';
 import { sql } from '../../database/sql.ts';
@@ -38,17 +39,21 @@ export function respectingErasure(type: EventType, handler: AnySubscriber): AnyS
 	if (type.personal === undefined && !type.erases) return handler;
 	return async (data: Readonly<Record<string, unknown>>, delivery: { readonly t: object }) => {
 		const log = logOf(delivery.t) as LogWriter;
-		const { session } = log.access;
+		const { session, context } = log.access;
+		const tenant = context.principal?.tenant;
 		if (type.erases) {
 			log.hasErased = true;
+			const id = String(data[type.key]);
+			const erased = type.allTenants ? inAllTenants(id) : storedId(tenant, id);
 			await session.query(sql`
-				insert into flotilla_erased (emitter, person) values (${type.service}, ${String(data[type.key])})
+				insert into flotilla_erased (emitter, person) values (${type.service}, ${erased})
 				on conflict do nothing`);
 		}
 		if (type.personal === undefined) return handler(data as never, delivery as never);
 		const { person, personal, rest } = splitPersonal(data, type.personal);
 		const { rows } = await session.query(sql`
-			select 1 as found from flotilla_erased where emitter = ${type.service} and person = ${person}`);
+			select 1 as found from flotilla_erased
+			where emitter = ${type.service} and person in (${storedId(tenant, person)}, ${inAllTenants(person)})`);
 		try {
 			const shown = rows.length === 0 ? data : rest;
 			return await handler(shown as never, delivery as never);
@@ -56,6 +61,11 @@ export function respectingErasure(type: EventType, handler: AnySubscriber): AnyS
 			throw redacted(error, personal);
 		}
 	};
+}
+
+/** No tenant is stored as `%`. */
+function inAllTenants(person: string): string {
+	return `${person}${tenantMark}%`;
 }
 
 /** Removes the texts of personal fields from an error, which goes to logs and to the row of a parked key. */

@@ -45,7 +45,10 @@ export function checkHandlesErasure(
 }
 
 /** Rejects personal fields that cannot be erased. */
-export function checkPersonal({ address, data, personal }: LoggedType, contract: Contract): void {
+export function checkPersonal(
+	{ address, data, personal, allTenants }: LoggedType,
+	contract: Contract,
+): void {
 	if (personal === undefined) return;
 	const reject = (reason: string): never => {
 		const message = `The personal fields of the event ${address} are invalid: ${reason}.`;
@@ -65,4 +68,7 @@ export function checkPersonal({ address, data, personal }: LoggedType, contract:
 		);
 	if (erasuresOf(contract).length === 0)
 		reject(`the contract ${contract.name} has no event with \`erases: true\``);
+	const narrow = erasuresOf(contract).find((name) => !contract.events.get(name)?.allTenants);
+	if (allTenants && narrow !== undefined)
+		reject(`they are for all tenants, so '${narrow}' needs \`allTenants: true\` to erase them`);
 }

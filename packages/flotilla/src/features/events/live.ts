@@ -13,7 +13,7 @@ export async function* live<T>(
 	work: (t: Reader) => Promise<T> | T,
 ): AsyncGenerator<T, void, undefined> {
 	const sinceCommand = outcomes.take(context, key);
-	using watcher = sinceCommand ?? changes.watch(key);
+	using watcher = sinceCommand ?? changes.watch(key, context.principal?.tenant);
 	if (sinceCommand) await watcher.wait(databaseLimits.pollIntervalMs, context.cancellation);
 	let last: string | undefined;
 	while (context.cancellation.reason === undefined) {

@@ -1,6 +1,8 @@
 import { base64url } from '../../context/base64url.ts';
 import type { Context } from '../../context/context.ts';
+import { givenId } from '../../context/tenant-ids.ts';
 import type { Rewind } from '../../database/savepoints.ts';
+import type { TenantIds } from '../../database/tenant-ids.ts';
 import type { Cryptography } from '../../host/cryptography.ts';
 import type { SqlSession } from '../../host/database.ts';
 import { type Appended, appendEvents, positioned } from './append.ts';
@@ -8,6 +10,7 @@ import type { Emission, EmittedEvent } from './emission.ts';
 import type { LogEvent, StoredEvent } from './log.ts';
 import { erasePerson, type Mentions } from './mentions.ts';
 import { encryptText, ensureSecret, erasedSecret, splitPersonal } from './personal-fields.ts';
+import { reachOf } from './persons.ts';
 
 /** The hidden member of every handle `t`: a `LogWriter` in a transaction, a `LogHandle` on a snapshot. */
 export const logMember: unique symbol = Symbol.for('flotilla.log');
@@ -17,6 +20,7 @@ export interface LogAccess {
 	readonly context: Context;
 	readonly crypto: Cryptography;
 	readonly mentions: Mentions;
+	readonly persons: TenantIds;
 }
 
 export interface LogHandle {
@@ -90,11 +94,12 @@ export class LogWriter implements LogHandle {
 	}
 
 	/** Encrypts the personal fields of an event. Drops those of an erased person: late work must not bring them back. */
-	async conceal({ type, event }: EmittedEvent): Promise<LogEvent> {
+	async conceal({ type, event, tenant }: EmittedEvent): Promise<LogEvent> {
 		if (type.personal === undefined) return event;
-		const { session, context, crypto, mentions } = this.access;
-		const { person, personal, rest } = splitPersonal(JSON.parse(event.data), type.personal);
+		const { session, context, crypto, mentions, persons } = this.access;
+		const { person: given, personal, rest } = splitPersonal(JSON.parse(event.data), type.personal);
 		if (Object.keys(personal).length === 0) return event;
+		const { id: person } = await persons.resolve(session, { tenant, isStated: true }, given);
 		mentions.add(context, person);
 		const secret = await ensureSecret(session, person, base64url(crypto.randomBytes(32)));
 		const data = JSON.stringify(rest);
@@ -110,17 +115,18 @@ export class LogWriter implements LogHandle {
 	/**
 	 * Erases the person of an event with `erases`. A schema may have changed the id that it stores, such as to lower case.
 	 *
-	 * @param data The data of the event in the current version of its type.
+	 * @param imported The data of an imported event, in the current version of its type.
 	 */
-	async erase(
-		{ type, event }: EmittedEvent,
-		data: unknown = JSON.parse(event.data),
-	): Promise<void> {
+	async erase({ type, event, tenant }: EmittedEvent, imported?: unknown): Promise<void> {
 		this.hasErased = true;
-		const fields = data as Record<string, string>;
-		const stored = type.key === undefined ? event.orderingKey : (fields[type.key] as string);
-		for (const person of new Set([event.orderingKey, stored]))
-			await erasePerson(this.access.session, person);
+		const fields = (imported ?? JSON.parse(event.data)) as Record<string, string>;
+		const key = givenId(event.orderingKey);
+		const stored = type.key === undefined ? key : (fields[type.key] as string);
+		const owner = { tenant, isStated: imported !== undefined };
+		for (const person of new Set([key, stored])) {
+			for (const id of await reachOf(this.access, { ...type, person, owner }))
+				await erasePerson(this.access.session, id);
+		}
 	}
 
 	/** Appends concealed events. */

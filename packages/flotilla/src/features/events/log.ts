@@ -10,6 +10,7 @@ export interface LogEvent {
 	readonly id: string;
 	/** The address of the event: `orders@1/placed`. */
 	readonly event: string;
+	/** With its tenant: see `storedId`. */
 	readonly orderingKey: string;
 	/** The data in wire form, as JSON. */
 	readonly data: string;

@@ -1,6 +1,7 @@
 import type { Migration, PlatformMigration } from '../../database/migration.ts';
 import { epochsMigration } from './epoch-table.ts';
 import { logStartMigration } from './log-start.ts';
+import { tenantsMigration } from './tenants-migration.ts';
 
 // Databases of earlier versions have run these two, so they stay as they were.
 
@@ -263,4 +264,5 @@ export const messagingMigrations: readonly Migration[] = [
 	positionsAtCommit,
 	pendingIndex,
 	epochsMigration,
+	tenantsMigration,
 ];

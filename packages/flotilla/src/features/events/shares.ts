@@ -6,6 +6,7 @@
 // harmless: it keeps their order, and subscribers ignore duplicates. But it can no longer read the log, park or release a
 // key, or move a cursor.
 
+import { givenId } from '../../context/tenant-ids.ts';
 import { fnv1a } from '../../contract/fnv1a.ts';
 import { issue } from '../../database/issue.ts';
 import { type Sql, sql } from '../../database/sql.ts';
@@ -27,7 +28,8 @@ export class ClaimLost extends Error {}
 
 /** A whole number below 2^31. It is stored, so it must never change. */
 export function keyHash(key: string): number {
-	const hash = fnv1a(key);
+	// Without the tenant, so that the keys of earlier releases have stayed in their shares.
+	const hash = fnv1a(givenId(key));
 	// The low bits of FNV-1a depend only on the low bits of each character.
 	return Math.imul(hash ^ (hash >>> 16), 0x45d9f3b) >>> 1;
 }

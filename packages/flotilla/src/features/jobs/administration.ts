@@ -17,6 +17,7 @@ import {
 import type { Listing, Pager } from '../../admin/page.ts';
 import { keyPrefixes } from '../../call/made-keys.ts';
 import { list, type Sql, sql } from '../../database/sql.ts';
+import { isOfAnyTenant } from '../../database/tenant-ids.ts';
 import type { SqlRow, SqlSession } from '../../host/database.ts';
 import type { FailedWork } from '../../work/failed-work.ts';
 import {
@@ -80,7 +81,8 @@ const isFailing = sql`(attempts > 0 or state in ('parked', 'refused'))`;
 function matches(filter: JobFilter, now: Sql): Sql {
 	return conditionOf(filter, {
 		id: (id) => sql`id = ${id}`,
-		key: (key) => sql`ordering_key = ${key} or ${hasJobKey(key)}`,
+		key: (key) =>
+			sql`ordering_key = ${key} or ${isOfAnyTenant(sql`ordering_key`, key)} or ${hasJobKey(key)}`,
 		command: isCommand,
 		state: (state) => sql`${shownState(now)} = ${state}`,
 		error: (text) => contains(sql`error`, text),

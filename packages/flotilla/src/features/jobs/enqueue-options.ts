@@ -46,6 +46,7 @@ const rules: Readonly<Record<Exclude<keyof EnqueueOptions, 'retry'>, readonly [s
 	],
 	priority: ["'normal' or 'background'", (value) => value === 'normal' || value === 'background'],
 	tenant: [`a string of 1 to ${tenantLengthMax} characters`, isTenant],
+	allTenants: ['true or false', (value) => typeof value === 'boolean'],
 };
 
 /** Finds a problem with the options of a job; `undefined` when there is none. */
@@ -64,6 +65,7 @@ export function problemOfOptions(options: EnqueueOptions, nowMs: number): string
 	if (second !== undefined) return `it has both \`${first}\` and \`${second}\``;
 	const keyed = (['schedule', 'ifExists'] as const).find((name) => options[name] !== undefined);
 	if (keyed !== undefined && options.jobKey === undefined) return `\`${keyed}\` needs a \`jobKey\``;
+	if (options.allTenants && options.key === undefined) return '`allTenants` needs a `key`';
 	return problemOfRetryPolicy(options.retry);
 }
 

@@ -1,6 +1,7 @@
 import type { Context } from '../../context/context.ts';
 import { uuidV7 } from '../../context/identifiers.ts';
 import { originOf } from '../../context/origin.ts';
+import { servicePrincipal, storedId } from '../../context/tenant-ids.ts';
 import type { Operation } from '../../contract/compile-operations.ts';
 import { storedJson } from '../../contract/stored-json.ts';
 import { schemaVersionOf } from '../../contract/upcast.ts';
@@ -136,11 +137,8 @@ function jobOf(
 	const nowMs = clock.wallMs();
 	const problem = problemOfOptions(options, nowMs) ?? problemOfSchedule(options, timings);
 	if (problem !== undefined) throw rejection('FLOTILLA_INPUT_INVALID', command, problem);
-	const { key, priority = 'background', tenant } = options;
-	const principal =
-		tenant === undefined
-			? context.principal
-			: { issuer: 'flotilla', subject: sender, tenant, scopes: [] };
+	const { key, priority = 'background', tenant, allTenants } = options;
+	const principal = tenant === undefined ? context.principal : servicePrincipal(sender, tenant);
 	const stored =
 		command.input === undefined
 			? { json: '' }
@@ -153,7 +151,8 @@ function jobOf(
 		service: command.service,
 		operation: command.address,
 		// So a job waits for the one that it has replaced.
-		orderingKey: key ?? jobKey,
+		orderingKey:
+			key === undefined ? jobKey : storedId(allTenants ? undefined : principal?.tenant, key),
 		input: stored.json,
 		schemaVersion: schemaVersionOf(command),
 		// Each run of a schedule has its own trace.

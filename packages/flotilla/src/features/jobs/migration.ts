@@ -1,4 +1,6 @@
 import type { Migration } from '../../database/migration.ts';
+import { storedIdInSql, tenantInSql } from '../../database/tenant-ids.ts';
+import type { Dialect } from '../../host/database.ts';
 
 /**
  * The jobs that a service has sent and that have not ended. `due_ms` is 0 for a job that was sent without a
@@ -99,6 +101,30 @@ alter table flotilla_jobs add column successor_key text;
 `,
 };
 
+/** Ordering keys get their tenant. A job that was behind that of another tenant must be looked at again. */
+const tenantKeys: Migration = {
+	name: 'flotilla-0062-job-keys-of-tenants',
+	compatible: false,
+	sql: { sqlite: scopingKeys('sqlite'), postgres: scopingKeys('postgres') },
+};
+
+/** Jobs without a tenant stay in order with those of the only tenant that has their key. */
+function scopingKeys(dialect: Dialect): string {
+	const tenant = tenantInSql(dialect, 'context');
+	const only = `(select tenant from flotilla_earlier_ids where kind = 'job' and id = service || '/' || ordering_key)`;
+	const key = storedIdInSql(`coalesce(${tenant}, ${only})`, 'ordering_key');
+	return `
+insert into flotilla_earlier_ids
+	select 'job', id, case when min(tenant) = max(tenant) then min(tenant) end
+	from (select service || '/' || ordering_key as id, ${tenant} as tenant from flotilla_jobs where ordering_key is not null) as jobs
+	where tenant is not null group by id;
+update flotilla_jobs set ordering_key = ${key}, state = case when state = 'behind' then 'waiting' else state end
+	where ordering_key <> coalesce(job_key, '') and (replace(ordering_key, '@tenant=', '') <> ordering_key
+		or service || '/' || ordering_key in (select id from flotilla_earlier_ids where kind = 'job'));
+delete from flotilla_earlier_ids where kind = 'job';
+`;
+}
+
 export const jobsMigrations: readonly Migration[] = [
 	table,
 	states,
@@ -107,6 +133,7 @@ export const jobsMigrations: readonly Migration[] = [
 	lanes,
 	laneIndexes,
 	handovers,
+	tenantKeys,
 ];
 
 function jobsTable(entry: string): string {

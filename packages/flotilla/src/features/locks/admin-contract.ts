@@ -5,6 +5,8 @@ import { NoInput, objectOf, type SchemaOf } from '../../admin/schemas.ts';
 /** A lock that is held, or an election. */
 export interface LockStatus {
 	readonly name: string;
+	/** Absent for one of all tenants. */
+	readonly tenant?: string | undefined;
 	/** `lock` or `election`. */
 	readonly kind: string;
 	readonly holder: { readonly instance: string; readonly token: number; readonly ttlMs: number };
@@ -15,6 +17,7 @@ export interface LockStatus {
 /** The schema of a `LockStatus`. */
 export const LockStatus: SchemaOf<LockStatus> = objectOf<LockStatus>({
 	name: z.string(),
+	tenant: z.string().optional(),
 	kind: z.string(),
 	holder: z.object({ instance: z.string(), token: z.number(), ttlMs: z.number() }),
 	waiters: z.array(z.object({ instance: z.string() })),

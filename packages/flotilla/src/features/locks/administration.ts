@@ -10,7 +10,11 @@ export function administerLocks(services: ReadonlyMap<string, ServiceLocks>): Ad
 	return administerServices(LocksAdmin, services, (locks) => ({
 		queries: {
 			list: async (_, page) =>
-				page.slice(listLocks(await locks.list()), ({ kind, name }) => [kind, name]),
+				page.slice(listLocks(await locks.list()), ({ kind, name, tenant = '' }) => [
+					kind,
+					name,
+					tenant,
+				]),
 		},
 	}));
 }

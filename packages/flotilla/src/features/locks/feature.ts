@@ -1,4 +1,5 @@
 import type { Administration } from '../../admin/administer.ts';
+import { ownerOf } from '../../context/tenant-ids.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { Database } from '../../host/database.ts';
 import type { LockQueues } from '../../host/lock-store.ts';
@@ -14,6 +15,7 @@ import { locksMigration } from './migration.ts';
 import { recordedLocks } from './recorded-locks.ts';
 import { ServiceLocks } from './service-locks.ts';
 import { SqlLocks } from './sql-locks.ts';
+import { TenantNames } from './tenant-names.ts';
 
 /**
  * Adds `lock`, `t.fence` and `elect` to a service. It has no timer and no connection before the first claim.
@@ -58,14 +60,18 @@ class Coordination implements FeatureInstance {
 	}
 
 	environmentOf({ contract: { name: service } }: Service): LockEnvironment {
+		const names = new TenantNames();
 		const lock = async (name: string, options: LockOptions = {}): Promise<HeldLock> => {
 			const context = callingContext(service, 'lock');
+			const owner = ownerOf(context, options);
+			const { allTenants: _, ...others } = options;
 			const request = lockRequest(
 				name,
-				options,
+				{ ...others, tenant: owner.tenant },
 				context.deadlineMs - this.#parts.host.clock.monotonicMs(),
 				this.#parts.limits,
 			);
+			names.check(name, owner);
 			if (!context.inTransaction) return this.#locksOf(service).lock(context, request);
 			const message = `The service '${service}' asked for the lock '${name}' inside a transaction.`;
 			throw new FlotillaError('FLOTILLA_CALL_IN_TX', message);

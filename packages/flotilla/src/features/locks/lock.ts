@@ -1,7 +1,8 @@
+import type { TenantOptions } from '../../context/tenant-ids.ts';
 import type { FeatureMembers } from '../../service/uses.ts';
 
 /** How long a lock outlives its holder, and how long a call waits for it. */
-export interface LockOptions {
+export interface LockOptions extends TenantOptions {
 	/**
 	 * The time after which a holder that died or stalled loses the lock, in whole milliseconds: 1_000 to 3_600_000.
 	 * Default: 15_000. A living holder renews it, and keeps it for any time.
@@ -56,9 +57,10 @@ export interface LockEnvironment {
 	 * with its successor**: only `t.fence(held)`, or a check of `held.token`, keeps its writes out. The lock is not
 	 * reentrant, and cannot be taken inside a transaction.
 	 *
-	 * @param name 1 to 255 characters.
+	 * @param name 1 to 255 characters. Each tenant has its own lock of this name, unless the options say otherwise.
 	 * @throws {FlotillaError} `FLOTILLA_LOCK_BUSY`, `FLOTILLA_DEADLOCK`, `FLOTILLA_LOCK_LOST`, `FLOTILLA_OVERLOADED`,
-	 *   `FLOTILLA_DEADLINE_EXCEEDED`, `FLOTILLA_UNAVAILABLE` or an error of the database: all with `effect: 'none'`.
+	 *   `FLOTILLA_DEADLINE_EXCEEDED`, `FLOTILLA_TENANT_REQUIRED`, `FLOTILLA_UNAVAILABLE` or an error of the database:
+	 *   all with `effect: 'none'`.
 	 * @example
 	 * await using held = await lock(`report ${month}`);
 	 * return tx(async (t) => { await t.fence(held); … });
@@ -81,7 +83,7 @@ export interface LockTransaction {
 /** The member that `locks` lets a service return. */
 export interface Elections<T> {
 	/**
-	 * Functions that run in one of all instances, until their `signal` aborts; then another instance runs them.
+	 * Functions that run in one of all instances, for all tenants, until their `signal` aborts; then another instance runs them.
 	 * One that returns stays the leader. One that throws resigns, and campaigns again a second later.
 	 */
 	readonly elect?: Readonly<Record<string, (leadership: Leadership<T>) => unknown>>;

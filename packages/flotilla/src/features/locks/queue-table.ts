@@ -1,3 +1,4 @@
+import { givenId } from '../../context/tenant-ids.ts';
 import { type Grant, readGrants } from '../../database/lease-table.ts';
 import { singleStatement } from '../../database/single-statement.ts';
 import { type Sql, sql } from '../../database/sql.ts';
@@ -99,7 +100,9 @@ function raiseCounter(lock: string): Sql {
 		on conflict (counter) do update set token = flotilla_lock_tokens.token + 1`;
 }
 
-function counterOf(lock: string): number {
+/** Leaves out the tenant, so that the tokens of its locks continue those from before locks had one. */
+function counterOf(stored: string): number {
+	const lock = givenId(stored);
 	let counter = 0;
 	for (let at = 0; at < lock.length; at++)
 		counter = (counter * 37 + lock.charCodeAt(at)) % COUNTERS;

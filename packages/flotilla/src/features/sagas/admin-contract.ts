@@ -20,7 +20,10 @@ const sagaStates = [
 
 /** A saga. Times are milliseconds since 1970. */
 export interface SagaSummary {
+	/** With the tenant to which it belongs: `order-1@tenant=acme`. */
 	readonly id: string;
+	/** The tenant for which it runs. */
+	readonly tenant?: string | undefined;
 	/** `orders@1/checkOut` */
 	readonly command: string;
 	/**
@@ -97,6 +100,7 @@ const bulk = bulkOperations('sagas', ['retry', 'compensate', 'terminate'], SagaF
 
 const summary = {
 	id: z.string(),
+	tenant: z.string().optional(),
 	command: z.string(),
 	state: z.enum(sagaStates),
 	reason: z.string().optional(),

@@ -17,6 +17,8 @@ import {
 } from '../../admin/filter-conditions.ts';
 import type { Listing, Pager } from '../../admin/page.ts';
 import type { ById } from '../../admin/schemas.ts';
+import { tenantOf } from '../../context/origin.ts';
+import { tenantOfId } from '../../context/tenant-ids.ts';
 import { list, sql } from '../../database/sql.ts';
 import type { SqlRow, SqlSession } from '../../host/database.ts';
 import type { FailedWork } from '../../work/failed-work.ts';
@@ -121,7 +123,7 @@ function changeOne(
 }
 
 const columns = sql`id, operation, state, ${shownState} as shown, outcome, attempts, error,
-	owner, wake_at_ms, began_at_ms, changed_at_ms`;
+	owner, wake_at_ms, began_at_ms, changed_at_ms, context`;
 
 /** Each page reads the table. An index by time would spare operators that, at the cost of every saga. */
 function listSagas(
@@ -173,7 +175,7 @@ function listFailed(
 
 async function findSaga(session: SqlSession, id: string): Promise<SagaDetails | undefined> {
 	const { rows } = await session.query(sql`
-		select ${columns}, input, context from flotilla_sagas where id = ${id}`);
+		select ${columns}, input from flotilla_sagas where id = ${id}`);
 	const steps = await session.query(sql`
 		select * from flotilla_saga_steps where saga = ${id} order by number, step`);
 	const [row] = rows;
@@ -201,6 +203,7 @@ async function findSaga(session: SqlSession, id: string): Promise<SagaDetails | 
 function described(row: SqlRow): SagaSummary {
 	return {
 		id: String(row.id),
+		tenant: tenantOf(String(row.context)) ?? tenantOfId(String(row.id)),
 		command: String(row.operation),
 		state: row.shown as SagaSummary['state'],
 		reason: reasonOf(String(row.outcome)),

@@ -1,10 +1,13 @@
 import type { Administration } from '../../admin/administer.ts';
 import type { FailedWorkStores } from '../../admin/failed-work-store.ts';
 import type { Context } from '../../context/context.ts';
+import { currentContext } from '../../context/current.ts';
+import { ownerOf, type TenantOptions } from '../../context/tenant-ids.ts';
 import { commandsByName } from '../../contract/commands-by-name.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { imported } from '../../host/lazy-import.ts';
 import { checkNeeded } from '../../service/check-needed.ts';
+import type { WithMiddleware } from '../../service/feature.ts';
 import { type FeatureInstance, type FeatureParts, feature } from '../../service/feature.ts';
 import type { AnyImplementation, Service } from '../../service/service.ts';
 import type { Feature } from '../../service/uses.ts';
@@ -17,7 +20,7 @@ import type { CommandRunner } from '../../work/command.ts';
 import { livingSagasHandler } from '../../work/saga-records.ts';
 import type { AdministeredSagas } from './administration.ts';
 import { sagasMigrations } from './migration.ts';
-import type { ServiceSagas } from './service-sagas.ts';
+import type { RunningService, ServiceSagas } from './service-sagas.ts';
 
 /** The sagas feature: `saga`, `sagaStatus`, `sagaResult`, and `t.startSaga`, `t.signal` and `t.cancelSaga`. */
 export const sagas: Feature = feature({
@@ -39,7 +42,10 @@ class SagasFeature implements FeatureInstance {
 	};
 	readonly #parts: FeatureParts;
 	readonly #callers = new Map<string, CommandRunner | undefined>();
-	readonly #implementations = new Map<string, AnyImplementation>();
+	readonly #implementations = new Map<
+		string,
+		Pick<RunningService, 'implementation' | 'withMiddleware'>
+	>();
 	/** Filled by `load`, for the services that have a database. */
 	readonly #sagas = new Map<string, ServiceSagas>();
 	#loading: Promise<void> | undefined;
@@ -60,17 +66,26 @@ class SagasFeature implements FeatureInstance {
 				result.catch(() => {});
 				return result;
 			},
-			sagaStatus: async (id: string) => this.#sagasOf(name).status(id),
+			sagaStatus: async (id: string, options?: TenantOptions) =>
+				this.#sagasOf(name).status(id, ownerOf(currentContext(), options)),
 			sagaResult: boundMembers(
 				commandsByName(contract),
-				(command) => async (id: string) =>
-					this.#sagasOf(name).result(command, id, awaitingContext(name)),
+				(command) => async (id: string, options?: TenantOptions) =>
+					this.#sagasOf(name).result(
+						command,
+						{ id, whose: ownerOf(currentContext(), options) },
+						awaitingContext(name),
+					),
 			),
 		};
 	}
 
-	implemented({ contract }: Service, implementation: AnyImplementation): void {
-		this.#implementations.set(contract.name, implementation);
+	implemented(
+		{ contract }: Service,
+		implementation: AnyImplementation,
+		withMiddleware: WithMiddleware,
+	): void {
+		this.#implementations.set(contract.name, { implementation, withMiddleware });
 	}
 
 	load(): Promise<void> {
@@ -85,11 +100,11 @@ class SagasFeature implements FeatureInstance {
 		for (const service of services) {
 			const { name } = service.contract;
 			const [unit, callers] = [units.get(name), this.#callers.get(name)];
-			const implementation = this.#implementations.get(name) ?? {};
-			if (unit === undefined || callers === undefined) continue;
+			const implemented = this.#implementations.get(name);
+			if (unit === undefined || callers === undefined || implemented === undefined) continue;
 			this.#sagas.set(
 				name,
-				new ServiceSagas({ service, unit, callers, implementation }, this.#parts),
+				new ServiceSagas({ service, unit, callers, ...implemented }, this.#parts),
 			);
 		}
 	}

@@ -13,7 +13,7 @@ import { runChild } from './child-saga.ts';
 import { CodeDigests } from './code-digests.ts';
 import type { Journal } from './journal.ts';
 import { checkName, storedInput } from './saga-input.ts';
-import type { BegunSaga } from './saga-store.ts';
+import type { BegunSaga, OwnedSaga } from './saga-store.ts';
 import { waitForAnySignal, waitForSignal } from './signal-waits.ts';
 import { type GivenOptions, planOf, type StepOptionsParts } from './step-options.ts';
 
@@ -24,7 +24,7 @@ interface WaitOptions {
 /** An attempt, and what it is an attempt at. */
 export interface SagaAttempt {
 	readonly attempt: Attempt;
-	readonly saga: BegunSaga;
+	readonly saga: BegunSaga & Partial<Pick<OwnedSaga, 'rejection'>>;
 	readonly journal: Journal;
 }
 

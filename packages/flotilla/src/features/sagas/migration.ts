@@ -1,4 +1,6 @@
 import type { Migration } from '../../database/migration.ts';
+import { tenantInSql } from '../../database/tenant-ids.ts';
+import type { Dialect } from '../../host/database.ts';
 
 /**
  * The sagas of a service, and the journals of their steps. `epoch` grows each time that an instance takes a saga,
@@ -94,10 +96,26 @@ alter table flotilla_saga_steps add column code_digest bigint;
 `,
 };
 
+/** Sagas keep their ids, from which the keys of their steps are made. See `database/tenant-ids.ts`. */
+const tenantIds: Migration = {
+	name: 'flotilla-0061-sagas-of-tenants',
+	compatible: false,
+	sql: { sqlite: listingSagas('sqlite'), postgres: listingSagas('postgres') },
+};
+
+function listingSagas(dialect: Dialect): string {
+	return `
+insert into flotilla_earlier_ids select 'saga', id, ${tenantInSql(dialect, 'context')} from flotilla_sagas;
+create index flotilla_sagas_of_tenants on flotilla_sagas (id)
+	where replace(id, '@tenant=', '') <> id and substr(id, length(id) - 7) <> '@tenant=';
+`;
+}
+
 export const sagasMigrations: readonly Migration[] = [
 	table,
 	signals,
 	schemaVersions,
 	runs,
 	provenance,
+	tenantIds,
 ];

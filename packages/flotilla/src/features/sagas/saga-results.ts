@@ -1,4 +1,5 @@
 import type { Context } from '../../context/context.ts';
+import { givenId } from '../../context/tenant-ids.ts';
 import type { Operation } from '../../contract/compile-operations.ts';
 import { DeclaredError } from '../../contract/declared-error.ts';
 import { checkNow } from '../../contract/schema.ts';
@@ -9,14 +10,12 @@ import type { SagaStatus } from '../../service/saga-control.ts';
 import { stoppedSagaError, succeeded } from '../../work/command-record.ts';
 import type { DeferredResults } from '../../work/deferred-results.ts';
 import type { RecordKey } from '../../work/idempotency-store.ts';
-import { isSagaId } from './saga-input.ts';
 import type { SagaResponse } from './saga-response.ts';
 import { shownState } from './shown-state.ts';
 import { stepStateOf } from './stored-names.ts';
 
 /** Implements `sagaStatus`. It leaves the values of the steps in the database, because they may be large. */
 export async function readStatus(session: SqlSession, id: string): Promise<SagaStatus | undefined> {
-	if (!isSagaId(id)) return undefined;
 	const found = await session.query(sql`
 		select state, ${shownState} as shown from flotilla_sagas where id = ${id} and state <> 'expected'`);
 	const [saga] = found.rows;
@@ -66,20 +65,24 @@ export async function awaitResult(
 
 async function findResponse(
 	session: SqlSession,
-	{ address }: Operation,
+	command: Operation,
 	id: string,
 ): Promise<SagaResponse | undefined> {
 	const { rows } = await session.query(sql`
 		select state, response from flotilla_sagas
-		where id = ${isSagaId(id) ? id : ''} and operation = ${address}`);
+		where id = ${id} and operation = ${command.address}`);
 	const [saga] = rows;
 	// Earlier releases stored no response.
 	if (saga === undefined || (saga.state === 'ended' && saga.response === null))
-		throw new FlotillaError(
-			'FLOTILLA_SAGA_NOT_FOUND',
-			`${address} has no saga with the id '${id}'.`,
-		);
+		throw sagaNotFound(command, givenId(id));
 	return saga.state === 'ended' ? JSON.parse(String(saga.response)) : undefined;
+}
+
+export function sagaNotFound({ address }: Operation, id: string): FlotillaError {
+	return new FlotillaError(
+		'FLOTILLA_SAGA_NOT_FOUND',
+		`${address} has no saga with the id '${id}'.`,
+	);
 }
 
 function resultOf(command: Operation, id: string, response: SagaResponse): unknown {

@@ -4,19 +4,23 @@ import { keyPrefixes } from '../../call/made-keys.ts';
 import type { Context } from '../../context/context.ts';
 import { uuidV7 } from '../../context/identifiers.ts';
 import { originOf } from '../../context/origin.ts';
+import { givenId, type Owner, principalFor } from '../../context/tenant-ids.ts';
 import type { Operation } from '../../contract/compile-operations.ts';
 import { checkNow } from '../../contract/schema.ts';
 import { schemaVersionOf } from '../../contract/upcast.ts';
 import { isFixedPoint } from '../../contract/wire-form.ts';
 import { runTag } from '../../database/reading.ts';
+import { separateReads } from '../../database/single-statement.ts';
 import { sql } from '../../database/sql.ts';
+import type { TenantIds } from '../../database/tenant-ids.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
-import type { SqlSession } from '../../host/database.ts';
+import type { Database, SqlSession } from '../../host/database.ts';
 import type { Host } from '../../host/host.ts';
 import type { Limits } from '../../limits.ts';
 import type { CommandRunner } from '../../work/command.ts';
 import type { NextInput } from './saga.ts';
 import type { SagaCount } from './saga-count.ts';
+import { claimEarlierId } from './saga-ids.ts';
 import { insertSaga } from './saga-insert.ts';
 import type { SagaOwners } from './saga-owners.ts';
 import type { SagaRecorder } from './saga-recorder.ts';
@@ -31,6 +35,8 @@ export interface SagaStarterParts {
 	readonly owners: SagaOwners | undefined;
 	readonly callers: Pick<CommandRunner, 'delegate'>;
 	readonly runner: SagaRunner;
+	readonly database: Database;
+	readonly ids: TenantIds;
 	readonly recorder: Pick<SagaRecorder, 'now'>;
 	readonly count: Pick<SagaCount, 'unfinished' | 'expected'>;
 	/** Called when a new saga must be taken from the database. */
@@ -41,7 +47,9 @@ export interface SagaStarterParts {
 
 /** A saga that a transaction starts. */
 export interface NewSaga extends NextInput {
+	/** As its starter has given it. */
 	readonly id: string | undefined;
+	readonly whose: Owner;
 	readonly command: Operation;
 	readonly parent?: Pick<BegunSaga, 'id' | 'run' | 'depth'> | undefined;
 }
@@ -77,8 +85,8 @@ export class SagaStarter {
 
 	/** Makes a call of a command a saga. Always rejects, because the handler must end: the saga provides the result. */
 	async beginCall(call: CallContext): Promise<never> {
-		const { owner, owners, recorder, limits, host } = this.#parts;
-		const { operation, idempotencyKey, depth, commandId: id } = call;
+		const { owner, owners, recorder, limits, host, ids, database } = this.#parts;
+		const { operation, idempotencyKey, depth, commandId } = call;
 		checkMayStartSaga(call);
 		this.checkRoom(`${operation.address} did not begin`);
 		const input = JSON.stringify(call.sent.input) ?? '';
@@ -87,6 +95,8 @@ export class SagaStarter {
 			const details = { operation: operation.address };
 			throw new FlotillaError('FLOTILLA_INPUT_INVALID', message, { details });
 		}
+		const whose = { tenant: call.principal?.tenant, isStated: true };
+		const { id } = await ids.resolve(separateReads(database), whose, commandId);
 		await owners?.enter();
 		const stored = this.#completed(call) ?? { input, schemaVersion: call.sent.schemaVersion };
 		const begun = { id, ...stored, context: originOf(call), depth, idempotencyKey };
@@ -121,15 +131,19 @@ export class SagaStarter {
 		context: Context,
 		wanted: NewSaga,
 	): Promise<{ readonly saga: OwnedSaga; readonly isNew: boolean }> {
-		const { recorder, host } = this.#parts;
+		const { recorder, host, ids } = this.#parts;
+		const { id, whose } = wanted;
 		const { address } = wanted.command;
 		// Parents that fill the limit end only when their children have.
 		if (wanted.parent === undefined) this.checkRoom(`${address} did not begin`);
-		const saga = this.#sagaOf(context, wanted);
+		const found = id === undefined ? undefined : await ids.resolve(session, whose, id);
+		const saga = this.#sagaOf(context, { ...wanted, id: found?.id });
 		const cautious = this.#cautious.get(address) ?? 0;
 		const options = { now: recorder.now, isExpectedNew: cautious === 0 };
 		const isNew = await insertSaga({ run: runTag(session) }, saga, options);
 		this.#cautious.set(address, isNew ? Math.max(0, cautious - 1) : cautiousStarts);
+		if (isNew && whose.tenant !== undefined && saga.id === id)
+			await claimEarlierId(session, id, whose.tenant);
 		if (!isNew) await checkSameCommand(session, saga);
 		else if (saga.owner !== '') {
 			this.#forgetOverdue();
@@ -171,15 +185,17 @@ export class SagaStarter {
 		return { input: json, schemaVersion: schemaVersionOf(operation), inputDigest };
 	}
 
-	#sagaOf(context: Context, { id, command, input, schemaVersion, parent }: NewSaga): OwnedSaga {
-		const { owner, owners, runner, host } = this.#parts;
+	#sagaOf(context: Context, wanted: NewSaga): OwnedSaga {
+		const { id, whose, command, input, schemaVersion, parent } = wanted;
+		const principal = principalFor(context, whose, command.service);
+		const { owner, owners, runner, host, ids } = this.#parts;
 		const unique = uuidV7(host.clock, host.random);
 		const saga = {
-			id: id ?? unique,
+			id: id ?? ids.fresh(whose.tenant, unique),
 			operation: command.address,
 			input,
 			schemaVersion,
-			context: originOf(context),
+			context: originOf({ trace: context.trace, principal }),
 			depth: parent === undefined ? 0 : parent.depth + 1,
 			idempotencyKey: `${keyPrefixes.saga}${unique}`,
 			run: 1,
@@ -215,6 +231,6 @@ async function checkSameCommand(session: SqlSession, { id, operation }: BegunSag
 	const { rows } = await session.query(sql`select operation from flotilla_sagas where id = ${id}`);
 	const other = rows[0]?.operation;
 	if (other === operation) return;
-	const message = `The saga ${operation} did not start: its id '${id}' belongs to a saga of ${other}. Give the ids of each command a prefix.`;
+	const message = `The saga ${operation} did not start: its id '${givenId(id)}' belongs to a saga of ${other}. Give the ids of each command a prefix.`;
 	throw new FlotillaError('FLOTILLA_INPUT_INVALID', message, { effect: 'none' });
 }

@@ -15,7 +15,7 @@ export type Writes = Pick<Writer, 'run'>;
 
 /** A saga as it was started, or has continued as new. */
 export interface BegunSaga extends NextInput {
-	/** The id that its starter chose, or the `commandId` of its command. */
+	/** The id that its starter chose, or the `commandId` of its command, with its tenant: see `storedId`. */
 	readonly id: string;
 	/** The address of the command. */
 	readonly operation: string;

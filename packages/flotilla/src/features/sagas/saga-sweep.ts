@@ -41,6 +41,8 @@ export async function sweepSagas({
 				where above.id = flotilla_sagas.parent and above.run = flotilla_sagas.parent_run) as parents`);
 		const ids = rows.filter(({ parents }) => Number(parents) === 0).map(({ id }) => String(id));
 		await deleteSagas({ run: runTag(session) }, list(['', ...ids]));
+		await session.query(sql`
+			delete from flotilla_earlier_ids where kind = 'saga' and id in (${list(['', ...ids])})`);
 		return rows;
 	}, 'read-committed');
 	const expected = swept.filter(({ state }) => state === 'expected');

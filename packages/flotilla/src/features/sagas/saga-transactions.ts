@@ -1,8 +1,17 @@
 import { CallContext } from '../../call/call-context.ts';
 import type { Context } from '../../context/context.ts';
+import {
+	givenId,
+	isUnstated,
+	type Owner,
+	ownerOf,
+	type TenantOptions,
+	tenantRequired,
+} from '../../context/tenant-ids.ts';
 import type { Operation } from '../../contract/compile-operations.ts';
 import type { Nesting, Rewind } from '../../database/savepoints.ts';
 import { sharedNow } from '../../database/shared-clock.ts';
+import type { TenantIds } from '../../database/tenant-ids.ts';
 import { storableText } from '../../errors/error-text.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { Clock } from '../../host/clock.ts';
@@ -22,6 +31,7 @@ import { storedValue } from './stored-value.ts';
 export interface SagaTransactionParts {
 	readonly database: Database;
 	readonly starter: SagaStarter;
+	readonly ids: TenantIds;
 	/** The commands of the service, by name. */
 	readonly commands: Readonly<Record<string, Operation>>;
 	/** Called when sagas can resume, here or in another process. */
@@ -30,7 +40,9 @@ export interface SagaTransactionParts {
 	readonly limits: Limits;
 }
 
-interface StartOptions {
+const startOptions = ['id', 'tenant', 'allTenants'];
+
+interface StartOptions extends TenantOptions {
 	readonly id?: string | undefined;
 	readonly [parentOption]?: NewSaga['parent'];
 }
@@ -64,8 +76,10 @@ export class SagaTransaction implements TransactionRun {
 				(command) => (input: unknown, options?: StartOptions) =>
 					this.#start(command, input, options),
 			),
-			signal: (id: string, name: string, data?: unknown) => this.#signal(id, name, data),
-			cancelSaga: (id: string, reason?: string) => this.#cancel(id, reason),
+			signal: (id: string, name: string, data?: unknown, options?: TenantOptions) =>
+				this.#signal(id, { name, data }, ownerOf(context, options)),
+			cancelSaga: (id: string, reason = 'it was cancelled.', options?: TenantOptions) =>
+				this.#cancel(id, reason, ownerOf(context, options)),
 		};
 	}
 
@@ -92,42 +106,67 @@ export class SagaTransaction implements TransactionRun {
 	#start(command: Operation, input: unknown, options: StartOptions = {}): Promise<StartedSaga> {
 		const { starter, limits } = this.#parts;
 		const subject = `The saga ${command.address} did not start`;
-		if (typeof options !== 'object' || Object.keys(options).some((name) => name !== 'id'))
-			throw invalid(subject, 'its options must be an object with at most an `id`');
+		if (
+			typeof options !== 'object' ||
+			Object.keys(options).some((name) => !startOptions.includes(name))
+		)
+			throw invalid(
+				subject,
+				'its options must be an object with at most `id`, `tenant` and `allTenants`',
+			);
 		const { id, [parentOption]: parent } = options;
 		if (id !== undefined) checkSagaId(id, subject);
-		const wanted = { id, command, parent, ...storedInput(command, input, limits, subject) };
+		const whose = ownerOf(this.#context, options);
+		const wanted = { id, whose, command, parent, ...storedInput(command, input, limits, subject) };
 		return this.#inTurn(subject, async () => {
 			const { saga, isNew } = await starter.insert(this.#session, this.#context, wanted);
 			if (isNew) this.#started.push(saga);
-			return { id: saga.id, isNew };
+			// The journal of a parent has the stored id.
+			return { id: parent === undefined ? (id ?? givenId(saga.id)) : saga.id, isNew };
 		});
 	}
 
-	#signal(id: string, name: string, data: unknown = null): Promise<SignalOutcome> {
-		const { database, clock, limits, starter } = this.#parts;
+	#signal(
+		id: string,
+		{ name, data = null }: { readonly name: string; readonly data: unknown },
+		whose: Owner,
+	): Promise<SignalOutcome> {
+		const { database, clock, limits, starter, ids } = this.#parts;
 		const subject = `The signal '${name}' was not sent`;
 		checkSagaId(id, subject);
 		checkName(name, subject);
-		const signal = { id, name, value: storedValue(data, limits) };
+		const value = storedValue(data, limits);
 		return this.#inTurn(subject, async () => {
+			const signal = { id: (await ids.resolve(this.#session, whose, id)).id, name, value };
 			const outcome = await signalSaga(this.#session, signal, sharedNow(database, clock));
+			// The saga that it waits for may be that of a tenant, which would never get it.
+			if (outcome === 'early' && isUnstated(whose) && (await ids.hasTenants(this.#session)))
+				throw tenantRequired(
+					`${subject}: the saga '${id}' has not started, and tenants have sagas`,
+				);
 			if (outcome === 'early') starter.checkRoom(subject, 'sagas and early signals');
 			this.#wakes ||= outcome === 'queued';
 			return outcome;
 		});
 	}
 
-	#cancel(id: string, reason = 'it was cancelled.'): Promise<boolean> {
+	#cancel(id: string, reason: string, whose: Owner): Promise<boolean> {
 		const subject = `The saga ${id} was not cancelled`;
 		checkSagaId(id, subject);
 		const context = this.#context;
-		if (context instanceof CallContext && context.saga !== undefined && context.commandId === id)
+		const isOwn = (whose.tenant ?? context.principal?.tenant) === context.principal?.tenant;
+		if (
+			isOwn &&
+			context instanceof CallContext &&
+			context.saga !== undefined &&
+			context.commandId === id
+		)
 			throw invalid(subject, 'a saga cannot cancel itself. Throw a declared error instead');
 		const text = storableText(`${reason}`.slice(0, sagaLimits.errorLength));
 		return this.#inTurn(subject, async () => {
 			const now = sharedNow(this.#parts.database, this.#parts.clock);
-			const isCancelled = (await compensateSagas(this.#session, [id], text, now)).length > 0;
+			const found = await this.#parts.ids.resolve(this.#session, whose, id);
+			const isCancelled = (await compensateSagas(this.#session, [found.id], text, now)).length > 0;
 			this.#wakes ||= isCancelled;
 			return isCancelled;
 		});

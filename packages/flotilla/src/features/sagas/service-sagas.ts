@@ -1,9 +1,12 @@
 import type { CallContext } from '../../call/call-context.ts';
 import type { Context } from '../../context/context.ts';
 import { uuidV7 } from '../../context/identifiers.ts';
+import type { Owner } from '../../context/tenant-ids.ts';
 import type { Operation } from '../../contract/compile-operations.ts';
+import { separateReads } from '../../database/single-statement.ts';
+import { TenantIds } from '../../database/tenant-ids.ts';
 import type { Database } from '../../host/database.ts';
-import type { FeatureParts } from '../../service/feature.ts';
+import type { FeatureParts, WithMiddleware } from '../../service/feature.ts';
 import { loggerOf } from '../../service/running-service.ts';
 import type { SagaStatus } from '../../service/saga-control.ts';
 import type { AnyImplementation, Service } from '../../service/service.ts';
@@ -16,17 +19,20 @@ import { type Attempts, type HandleParts, handlePartsOf, orchestrate } from './h
 import { terminateSagas } from './interventions.ts';
 import { sagaCommandsOf } from './saga-calls.ts';
 import { SagaCount } from './saga-count.ts';
+import { sagaIds } from './saga-ids.ts';
+import { isSagaId } from './saga-input.ts';
 import { SagaKeeper } from './saga-keeper.ts';
 import { SagaOwners } from './saga-owners.ts';
 import { findLiving } from './saga-queue.ts';
 import { SagaRecorder } from './saga-recorder.ts';
 import type { CallerRecord } from './saga-response.ts';
-import { awaitResult, endKey, readStatus } from './saga-results.ts';
+import { awaitResult, endKey, readStatus, sagaNotFound } from './saga-results.ts';
 import { SagaRunner } from './saga-runner.ts';
 import { SagaStarter } from './saga-starter.ts';
 import type { BegunSaga } from './saga-store.ts';
 import { SagaTransaction } from './saga-transactions.ts';
 import { checkSagasAtStart } from './start-check.ts';
+import { behindMiddleware } from './start-middleware.ts';
 
 /** Notifies the other processes of a database about sagas that can resume. */
 const sagasMessage = 'sagas';
@@ -38,6 +44,7 @@ export interface RunningService {
 	/** Runs its commands, which wait for their sagas. */
 	readonly callers: CommandRunner;
 	readonly implementation: AnyImplementation;
+	readonly withMiddleware: WithMiddleware;
 }
 
 /** The sagas of one service in this process. */
@@ -45,13 +52,15 @@ export class ServiceSagas {
 	readonly keeper: SagaKeeper;
 	readonly administered: AdministeredSagas;
 	readonly #database: Database;
+	readonly #ids: TenantIds;
 	readonly #results: DeferredResults;
 	readonly #handleParts: HandleParts;
 	readonly #starter: SagaStarter;
 	readonly #attempts: Attempts = new WeakMap();
 	readonly #checkParts: Parameters<typeof checkSagasAtStart>[1];
 
-	constructor({ service, unit, callers, implementation }: RunningService, parts: FeatureParts) {
+	constructor(running: RunningService, parts: FeatureParts) {
+		const { service, unit, callers, implementation, withMiddleware } = running;
 		const { host, telemetry, peers, limits, calls } = parts;
 		const { database } = unit;
 		const { clock } = host;
@@ -59,7 +68,19 @@ export class ServiceSagas {
 		const commands = sagaCommandsOf(service.contract, implementation);
 		const attempts = this.#attempts;
 		const versions = new CodeVersions(database, clock, parts.codeVersion);
-		const common = { versions, database, host, clock, telemetry, log, limits, commands, attempts };
+		const ids = new TenantIds(sagaIds, database);
+		const common = {
+			versions,
+			ids,
+			database,
+			host,
+			clock,
+			telemetry,
+			log,
+			limits,
+			commands,
+			attempts,
+		};
 		const owner = `${peers.instance}/${uuidV7(clock, host.random)}`;
 		const isBusy = (): boolean => this.keeper.isBusy;
 		const owners = database.shared
@@ -70,6 +91,7 @@ export class ServiceSagas {
 		const recorder = new SagaRecorder({ ...common, onEnded: (...ended) => this.#ended(...ended) });
 		const runner = new SagaRunner({
 			...common,
+			commands: behindMiddleware(commands, attempts, withMiddleware),
 			unit,
 			recorder,
 			calls,
@@ -81,6 +103,7 @@ export class ServiceSagas {
 		const owned = { ...common, owner, owners, runner, count };
 		const starter = new SagaStarter({ ...owned, callers, recorder, released });
 		this.#database = database;
+		this.#ids = ids;
 		this.#results = callers.deferredResults;
 		this.keeper = new SagaKeeper({ ...owned, starter });
 		this.#handleParts = handlePartsOf(service, limits);
@@ -124,13 +147,26 @@ export class ServiceSagas {
 	}
 
 	/** Implements `sagaResult`. */
-	result(command: Operation, id: string, context: Context): Promise<unknown> {
-		return awaitResult(command, id, { database: this.#database, results: this.#results, context });
+	async result(
+		command: Operation,
+		{ id, whose }: { readonly id: string; readonly whose: Owner },
+		context: Context,
+	): Promise<unknown> {
+		if (!isSagaId(id)) throw sagaNotFound(command, id);
+		const found = await this.#ids.resolve(separateReads(this.#database), whose, id);
+		return awaitResult(command, found.id, {
+			database: this.#database,
+			results: this.#results,
+			context,
+		});
 	}
 
 	/** Implements `sagaStatus`. */
-	status(id: string): Promise<SagaStatus | undefined> {
-		return this.#database.snapshot((session) => readStatus(session, id));
+	async status(id: string, whose: Owner): Promise<SagaStatus | undefined> {
+		if (!isSagaId(id)) return undefined;
+		return this.#database.snapshot(async (session) =>
+			readStatus(session, (await this.#ids.resolve(session, whose, id)).id),
+		);
 	}
 
 	/** See `findLiving`. */

@@ -27,6 +27,7 @@ export function addEvents(cli: Command): void {
 		'order/7f3a --at 2026-03-01T12:00Z',
 	)
 		.argument('<AGGREGATE>', 'the aggregate, as NAME/ID')
+		.option('--tenant <TENANT>', 'the tenant that has it')
 		.option('--at <TIME>', 'as of this time, or of this version')
 		.option('--count <N>', 'the number of recent events', wholeNumber(1, 100), 20);
 	add('verify', 'Verify the hash chain of all aggregates; exit with 1 if it is damaged').option(

@@ -16,6 +16,7 @@ testEarlierRelease('SQLite', async () => [{}]);
 const coreTables = [
 	'attempts',
 	'decisions',
+	'earlier_ids',
 	'erased',
 	'job_lanes',
 	'jobs',

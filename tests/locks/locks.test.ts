@@ -52,7 +52,7 @@ test('invalid names and options are rejected, and those at the bounds are not', 
 		}
 		for (const waitMs of [-1, NaN, Infinity])
 			await assert.rejects(lock('a', { waitMs }), /TypeError.*'waitMs' is/);
-		await assert.rejects(lock('a', { ttl: 1 } as never), /'ttl' is neither/);
+		await assert.rejects(lock('a', { ttl: 1 } as never), /'ttl' is none of/);
 		await assert.rejects(lock('a', { waitMs: 120_001 }), {
 			code: 'FLOTILLA_DEADLINE_EXCEEDED',
 			effect: 'none',

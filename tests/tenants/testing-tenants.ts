@@ -10,7 +10,7 @@ import { Archive, Office } from './testing-office.ts';
 export function runAt(
 	{ directory, url }: Place,
 	app: App,
-	options: RunOptions = {},
+	options: Partial<RunOptions> = {},
 ): Promise<Fleet> {
 	return run(app, {
 		dataDir: join(directory, files.data),

@@ -1,5 +1,4 @@
 import { FlotillaError } from '../errors/flotilla-error.ts';
-import type { Context } from './context.ts';
 import { isTenant, type Principal, tenantLengthMax } from './principal.ts';
 
 /** Says whose id is meant. By default it is that of the tenant for which the code runs. */
@@ -15,6 +14,12 @@ export interface Owner {
 	readonly tenant: string | undefined;
 	/** Whether an option says so. Code that merely lacks a tenant may have meant the id of one. */
 	readonly isStated: boolean;
+}
+
+/** The part of a `Context` that names its tenant. Pages import this file, and cannot import that type. */
+interface Acting {
+	readonly principal: Principal | undefined;
+	readonly tenant?: string | undefined;
 }
 
 /** Part of the stored format. */
@@ -44,7 +49,7 @@ export function tenantOfId(stored: string): string | undefined {
 
 /** @throws {FlotillaError} `FLOTILLA_INPUT_INVALID`: the options are invalid. */
 export function ownerOf(
-	context: Pick<Context, 'principal' | 'tenant'> | undefined,
+	context: Acting | undefined,
 	{ tenant, allTenants = false }: TenantOptions = {},
 ): Owner {
 	const problem = problemOf(tenant, allTenants);
@@ -74,7 +79,7 @@ export function servicePrincipal(service: string, tenant: string): Principal {
 
 /** The principal of the work that a context causes for an owner. The caller of one tenant has no rights in another. */
 export function principalFor(
-	{ principal }: Pick<Context, 'principal'>,
+	{ principal }: Acting,
 	{ tenant }: Owner,
 	service: string,
 ): Principal | undefined {

@@ -186,7 +186,7 @@ test('a file of a newer format is rejected', async () => {
 	await using all = await boards();
 	const { fleet, file } = await all.start('a');
 	await fleet.close();
-	const head = '{"format":2}';
+	const head = '{"format":3}';
 	await writeFile(file, `${createHash('sha256').update(head).digest('hex').slice(0, 8)} ${head}\n`);
 	await assert.rejects(all.start('a'), { code: 'FLOTILLA_DATA_NEWER' });
 });
@@ -202,7 +202,7 @@ test('a write beyond the limit of its value, or of its service, changes nothing'
 	assert.deepEqual(notes.keys(), []);
 	const keys = Array.from({ length: 5_000 }, (_, key) => `${key}`);
 	const [last = '', ...others] = keys
-		.filter((key) => shardOf(['notes: map of register', key]) === 0)
+		.filter((key) => shardOf(['notes: map of register@tenant=', key]) === 0)
 		.slice(0, 5);
 	for (const key of others) await notes.at(key).set(long);
 	await assert.rejects(notes.at(last).set(long), full);

@@ -111,17 +111,18 @@ const tenantKeys: Migration = {
 /** Jobs without a tenant stay in order with those of the only tenant that has their key. */
 function scopingKeys(dialect: Dialect): string {
 	const tenant = tenantInSql(dialect, 'context');
-	const only = `(select tenant from flotilla_earlier_ids where kind = 'job' and id = service || '/' || ordering_key)`;
+	const only = `(select tenant from flotilla_job_owners where id = service || '/' || ordering_key)`;
 	const key = storedIdInSql(`coalesce(${tenant}, ${only})`, 'ordering_key');
 	return `
-insert into flotilla_earlier_ids
-	select 'job', id, case when min(tenant) = max(tenant) then min(tenant) end
+create table flotilla_job_owners (id text primary key, tenant text);
+insert into flotilla_job_owners
+	select id, case when min(tenant) = max(tenant) then min(tenant) end
 	from (select service || '/' || ordering_key as id, ${tenant} as tenant from flotilla_jobs where ordering_key is not null) as jobs
 	where tenant is not null group by id;
 update flotilla_jobs set ordering_key = ${key}, state = case when state = 'behind' then 'waiting' else state end
 	where ordering_key <> coalesce(job_key, '') and (replace(ordering_key, '@tenant=', '') <> ordering_key
-		or service || '/' || ordering_key in (select id from flotilla_earlier_ids where kind = 'job'));
-delete from flotilla_earlier_ids where kind = 'job';
+		or service || '/' || ordering_key in (select id from flotilla_job_owners));
+drop table flotilla_job_owners;
 `;
 }
 

@@ -17,6 +17,7 @@ const coreTables = [
 	'attempts',
 	'decisions',
 	'earlier_ids',
+	'epochs',
 	'erased',
 	'job_lanes',
 	'jobs',

@@ -9,7 +9,7 @@ import { aggregate } from 'flotilla/event-sourcing';
 import { projection } from 'flotilla/projections';
 import type { Limits } from 'flotilla/run';
 import { z } from 'zod';
-import { freshKey } from '../../packages/flotilla/src/call/made-keys.ts';
+import { invokeAsPlatform, madeNow } from '../../packages/flotilla/src/run/testing-origins.ts';
 import { Bench, Lab, never } from './testing-lab.ts';
 
 const [hourMs, dayMs] = [3_600_000, 86_400_000];
@@ -709,12 +709,14 @@ test('the event retention of a service overrides that of its process', async () 
 test('a raised retention does not admit a generated key whose record may be gone', async () => {
 	await using bench = new Bench({ idempotencyRetentionMs: 30 * dayMs });
 	await bench.start();
-	const idempotencyKey = freshKey(bench.clock, bench.fleet.host.random);
+	const made = madeNow(bench.clock);
 	bench.clock.advance(8 * dayMs);
 	await assert.rejects(
-		bench.client.command(
+		invokeAsPlatform(
+			bench.fleet,
+			[Lab, 'command'],
 			bench.input(() => {}),
-			{ idempotencyKey },
+			made,
 		),
 		{ code: 'FLOTILLA_IDEMPOTENCY_KEY_EXPIRED' },
 	);

@@ -63,7 +63,7 @@ function scopes(scenario: Register): void {
 }
 
 function keys(scenario: Register): void {
-	scenario('keys that are malformed, too old or too far ahead are rejected', async (engine) => {
+	scenario('keys that are malformed or reserved are rejected', async (engine) => {
 		let runs = 0;
 		await withTestService(
 			engine,
@@ -73,17 +73,13 @@ function keys(scenario: Register): void {
 				const dayMs = 86_400_000;
 				const bad = ['', ' ', ' k', 'k ', 'kéy', 'k\n', 'k\0', 'x'.repeat(256)];
 				const invalid = { code: 'FLOTILLA_IDEMPOTENCY_KEY_INVALID', effect: 'none' };
-				for (const idempotencyKey of [...bad, madeAt(nowMs + 2 * dayMs)]) {
+				for (const idempotencyKey of [...bad, `flotilla:fresh:${uuidOf(nowMs)}`]) {
 					assert.deepEqual(await failure({ id: 'a' }, { idempotencyKey }), invalid);
 				}
-				const expired = { code: 'FLOTILLA_IDEMPOTENCY_KEY_EXPIRED', effect: 'none' };
-				const idempotencyKey = madeAt(nowMs - 8 * dayMs);
-				assert.deepEqual(await failure({ id: 'a' }, { idempotencyKey }), expired);
 				assert.equal(runs, 0);
 				// An external UUIDv7 may be the id of something old, or come from a wrong clock.
 				const own = [nowMs - 800 * dayMs, nowMs, nowMs + 2 * dayMs].map(uuidOf);
-				const made = [nowMs, nowMs - 6 * dayMs].map(madeAt);
-				const good = ['k', 'a b', '~', 'x'.repeat(255), ...own, ...made];
+				const good = ['k', 'a b', '~', 'x'.repeat(255), ...own];
 				for (const idempotencyKey of good) await act({ id: 'a' }, { idempotencyKey });
 				assert.equal(runs, good.length);
 			},
@@ -280,11 +276,6 @@ function giveUp(world: World, signal: AbortSignal, timeoutMs: number) {
 
 function twenty<T>(act: (index: number) => Promise<T>): Promise<T[]> {
 	return Promise.all(Array.from({ length: 20 }, (_, index) => act(index)));
-}
-
-/** Makes a key like the platform's, with this time. */
-function madeAt(timeMs: number): string {
-	return `flotilla:fresh:${uuidOf(timeMs)}`;
 }
 
 /** Makes a UUIDv7 with this time. */

@@ -47,6 +47,7 @@ export {
 	adminContract,
 } from './admin/contract.ts';
 export { CredentialsAdmin } from './admin/credentials-contract.ts';
+export type { FailedWork, WorkKind } from './admin/failed-work.ts';
 export { GroupCommitAdmin } from './admin/group-commit-contract.ts';
 export { type AdminEndpoint, type LocalPort, localEndpoints } from './admin/http-route.ts';
 export { type LeaseStatus, LeasesAdmin } from './admin/lease-contract.ts';
@@ -70,7 +71,6 @@ export {
 	type WorkFilter,
 	type WorkId,
 } from './admin/work-contract.ts';
-export type { FailedWork, WorkKind } from './work/failed-work.ts';
 
 // The admin contracts of the built-in features.
 

@@ -9,6 +9,7 @@
 export { describeFrames } from './call/describe-frames.ts';
 // Databases.
 export { currentContext } from './context/current.ts';
+export { addressIn, lastingAddress, type WorkOrigin } from './context/identity.ts';
 export { blockingMarks } from './database/blocking-marks.ts';
 // For query libraries, whose transactions are savepoints.
 export { Branch, type BranchPath, currentBranches, runNested } from './database/branch.ts';

@@ -11,6 +11,7 @@ export { type AdmissionControl, ProcessAdmission } from './call/admission/proces
 export type { NewRequest } from './call/admission/waiting-room.ts';
 export { errorMakers } from './call/error-makers.ts';
 export { type ExternalClient, type ExternalRequest, isSafeToRepeat } from './call/external-api.ts';
+export { isUnrecorded } from './call/invalid-retry.ts';
 export { isAdmissionRejection } from './call/retry.ts';
 export { bracketPairs, httpRequestOf } from './client/request.ts';
 export { Cancellation } from './context/cancellation.ts';

@@ -85,7 +85,7 @@ export class OperationHandler {
 			const form = body && type === 'form' ? await this.#formOf(context, body) : undefined;
 			input = this.#inputOf(context, fields, form ?? body);
 		} catch (error) {
-			return pipeline.rejectInTurn(operation, admission, error);
+			input = await pipeline.rejectInTurn(operation, admission, error);
 		}
 		if (operation.streaming) return this.#stream(context, input, admission);
 		const result = await pipeline.invoke(operation, input, admission);

@@ -17,6 +17,7 @@ import { BracketFields } from './bracket-fields.ts';
 import type { Query } from './query-string.ts';
 import { isObject, rejectMarked, shortened } from './strict-json.ts';
 import { TextField, valueOfKey } from './text-fields.ts';
+import { UnknownFieldsError } from './unknown-fields-error.ts';
 
 /** The parts of a request that become the input of an operation. */
 export interface RequestParts {
@@ -204,21 +205,23 @@ export function rejectUnknownFields(operation: Operation, input: unknown): void 
 	const paths = unknown.length > 0 ? unknown : foreignFields(json, input);
 	if (paths.length === 0) return;
 	const message = unknown.length > 0 ? UNKNOWN : FOREIGN;
-	throwInvalidInput(
-		operation,
-		paths.map((path) => ({ path, message })),
-	);
+	const issues = paths.map((path) => ({ path, message }));
+	throw new UnknownFieldsError(input, 'FLOTILLA_INPUT_INVALID', messageOf(operation, issues), {
+		details: { issues },
+	});
 }
 
-function throwInvalidInput({ address }: Operation, issues: readonly Issue[]): never {
+function throwInvalidInput(operation: Operation, issues: readonly Issue[]): never {
+	throw new FlotillaError('FLOTILLA_INPUT_INVALID', messageOf(operation, issues), {
+		details: { issues },
+	});
+}
+
+function messageOf({ address }: Operation, issues: readonly Issue[]): string {
 	const named = issues
 		.slice(0, 3)
 		.map(({ path, message }) => (path === '' ? message : `${shortened(path)}: ${message}`));
-	throw new FlotillaError(
-		'FLOTILLA_INPUT_INVALID',
-		`The input of ${address} is invalid: ${named.join('; ')}.`,
-		{ details: { issues } },
-	);
+	return `The input of ${address} is invalid: ${named.join('; ')}.`;
 }
 
 function pointer(name: string): string {

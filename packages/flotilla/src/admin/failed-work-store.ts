@@ -1,5 +1,5 @@
 import { FlotillaError } from '../errors/flotilla-error.ts';
-import type { FailedWork, WorkKind } from '../work/failed-work.ts';
+import type { FailedWork, WorkKind } from './failed-work.ts';
 import type { Listing, Pager } from './page.ts';
 
 /** Selects failed work within a store. */

@@ -1,5 +1,6 @@
 // The SQL of filters. It avoids `like`, which ignores case only in SQLite and would treat `%` and `_` as wildcards.
 
+import { lastingAddress } from '../context/identity.ts';
 import { type Sql, sql } from '../database/sql.ts';
 
 /** Makes the condition of each field of a filter. The compiler checks that none is forgotten. */
@@ -36,7 +37,7 @@ export function contains(column: Sql, part: string): Sql {
 	return sql`replace(${column}, ${part}, '') <> ${column}`;
 }
 
-/** Whether the column `operation` has this address, or a command of this name. */
+/** Whether the column `operation` has this address in any version, or a command of this name. */
 export function isCommand(command: string): Sql {
-	return sql`operation = ${command} or ${endsWith(sql`operation`, `/${command}`)}`;
+	return sql`operation = ${lastingAddress(command)} or ${endsWith(sql`operation`, `/${command}`)}`;
 }

@@ -1,6 +1,6 @@
-import type { FailedWork, WorkKind } from '../work/failed-work.ts';
 import { type Administration, administerServices } from './administer.ts';
 import type { BulkBatch, BulkResult } from './bulk-contract.ts';
+import type { FailedWork, WorkKind } from './failed-work.ts';
 import { type FailedWorkStore, type FailedWorkStores, stillFailed } from './failed-work-store.ts';
 import { type Listing, Pager, type SortKey } from './page.ts';
 import {

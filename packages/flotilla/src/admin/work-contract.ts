@@ -1,7 +1,7 @@
 import { z } from 'zod';
-import type { FailedWork, WorkKind } from '../work/failed-work.ts';
 import { type BulkApply, type BulkSelect, bulkOperations } from './bulk-contract.ts';
 import { type AdminContract, type AdminOperation, adminContract } from './contract.ts';
+import type { FailedWork, WorkKind } from './failed-work.ts';
 import { objectOf, type SchemaOf } from './schemas.ts';
 
 /** The kinds of work in the order of a list. Those that can be numerous come last. */

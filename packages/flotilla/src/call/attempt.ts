@@ -124,10 +124,11 @@ export class Attempt<T> implements AttemptOutcome<T>, Expiring {
 	}
 
 	#checked(liveness: Liveness): void {
-		const { operation, job } = this.#owner.call;
+		const { operation, supervisor } = this.#owner.call;
 		if (liveness === 'stalled') this.#owner.stalled(this);
 		// These may be silent for hours, which would take a lot of pings.
-		else if (liveness === 'heard' && (operation.streaming || job !== undefined)) this.#unwatch?.();
+		else if (liveness === 'heard' && (operation.streaming || supervisor !== undefined))
+			this.#unwatch?.();
 	}
 
 	/** Returns whether it was running. */

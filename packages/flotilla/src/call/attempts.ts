@@ -1,3 +1,4 @@
+import { traitsOf } from '../context/identity.ts';
 import type { Operation } from '../contract/compile-operations.ts';
 import { FlotillaError, isFlotillaError } from '../errors/flotilla-error.ts';
 import { backoffMs } from '../host/backoff.ts';
@@ -9,7 +10,6 @@ import { Attempt, type AttemptOwner, type RemoteOperation } from './attempt.ts';
 import type { CallContext } from './call-context.ts';
 import type { Expiring } from './deadlines.ts';
 import { callLimits } from './limits.ts';
-import { keyPrefixes } from './made-keys.ts';
 import { isNested, isRetried, isShed, mayRetry } from './retry.ts';
 import { sleep } from './sleep.ts';
 
@@ -144,13 +144,13 @@ class Attempts<T> implements AttemptOwner<T>, Expiring {
 	}
 
 	/**
-	 * The call goes elsewhere, too, and the stalled attempt stays in flight: its instance may be back first. A job stays where
+	 * The call goes elsewhere, too, and the stalled attempt stays in flight: its instance may be back first. A supervised call stays where
 	 * it is, because its slot and its key are taken until its handler has returned.
 	 */
 	stalled(attempt: Attempt<T>): void {
 		const { call, remote } = this;
 		const running = this.#running;
-		if (call.job !== undefined || !running.every(({ isStalled }) => isStalled)) return;
+		if (call.supervisor !== undefined || !running.every(({ isStalled }) => isStalled)) return;
 		if (running.length + this.#failed.length >= remote.limits.callAttempts) return;
 		if (call.branch === undefined) this.#hedge();
 		else if (this.#takeAnother() !== undefined) {
@@ -262,7 +262,7 @@ class Attempts<T> implements AttemptOwner<T>, Expiring {
 		return (
 			// A participant that may have prepared its changes must not do it again.
 			(call.branch === undefined || error.effect === 'none') &&
-			!isInterruptedJob(call, error) &&
+			!isInterruptedUnderSupervision(call, error) &&
 			mayRetry({
 				code: error.code,
 				attempts: this.#failed.length,
@@ -304,11 +304,11 @@ const none: readonly never[] = [];
 /** How long an attempt may be silent before `Attempts.expire` acts; `undefined` for any time. */
 function silentMsOf(
 	{ policy }: CalledService,
-	{ operation, branch, job }: CallContext,
+	{ operation, branch, supervisor }: CallContext,
 	limits: Limits,
 ): number | undefined {
 	if (operation.streaming) return callLimits.quietStreamMs;
-	if (branch !== undefined || job !== undefined) return undefined;
+	if (branch !== undefined || supervisor !== undefined) return undefined;
 	return policy.attemptTimeoutMs ?? (operation.kind === 'query' ? limits.queryHedgeMs : undefined);
 }
 
@@ -321,10 +321,10 @@ function isDecisive({ operation, command }: CallContext, error: FlotillaError): 
 	return !isRetried(error.code) && !isShed(operation, error);
 }
 
-/** A job has its own retries, which count crashes. One that has killed an instance must not kill the next one at once. */
-function isInterruptedJob(call: CallContext, { details }: FlotillaError): boolean {
+/** A supervisor has its own retries, which count crashes. A call that has killed an instance must not kill the next one at once. */
+function isInterruptedUnderSupervision(call: CallContext, { details }: FlotillaError): boolean {
 	if (details.interrupted !== call.operation.address || call.command === undefined) return false;
-	return call.idempotencyKey.startsWith(keyPrefixes.job);
+	return !traitsOf(call.origin).awaitsResult;
 }
 
 function participantStalled({ address }: Operation): FlotillaError {

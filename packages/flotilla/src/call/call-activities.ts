@@ -5,7 +5,7 @@ import type { Activity, Telemetry } from '../telemetry/telemetry.ts';
 import type { InvokeOptions } from './call-context.ts';
 
 /** How a call has reached this process. */
-type Way = 'local' | 'transport' | 'job';
+type Way = 'local' | 'transport' | 'queue';
 
 /** The recorders of an operation: one for each caller and way, because spans name both. */
 export class CallActivities {
@@ -15,7 +15,7 @@ export class CallActivities {
 	readonly #known: Record<Way, Map<string | undefined, Activity>> = {
 		local: new Map(),
 		transport: new Map(),
-		job: new Map(),
+		queue: new Map(),
 	};
 	#lastCaller: string | undefined = undefined;
 	#lastWay: Way = 'local';
@@ -34,7 +34,7 @@ export class CallActivities {
 	of(peer: string | undefined, options: InvokeOptions | undefined): Activity {
 		const caller = peer ?? (options?.isExternal ? 'gateway' : undefined);
 		const remote = options?.remote;
-		const way = remote === undefined ? 'local' : remote.isJob ? 'job' : 'transport';
+		const way = remote === undefined ? 'local' : remote.isQueued ? 'queue' : 'transport';
 		if (caller !== this.#lastCaller || way !== this.#lastWay) {
 			this.#last = this.#find(caller, way);
 			this.#lastCaller = caller;
@@ -56,14 +56,14 @@ export class CallActivities {
 		const { address, service, version, name, slo } = this.#operation;
 		const side = this.#isRemote
 			? ({
-					kind: way === 'job' ? 'producer' : 'client',
+					kind: way === 'queue' ? 'producer' : 'client',
 					service: caller,
 					peer: service,
 					metric: 'rpc.client.call.duration',
 					help: 'Duration of calls to operations that run elsewhere.',
 				} as const)
 			: ({
-					kind: way === 'job' ? 'consumer' : 'server',
+					kind: way === 'queue' ? 'consumer' : 'server',
 					service,
 					peer: caller,
 					metric: 'rpc.server.call.duration',
@@ -80,7 +80,7 @@ export class CallActivities {
 			labels: { 'rpc.service': `${service}@${version}`, 'rpc.method': name },
 			attributes: {
 				...(way === 'transport' ? { 'flotilla.remote': true } : promised),
-				...(way === 'job' && { 'flotilla.job': true }),
+				...(way === 'queue' && { 'flotilla.job': true }),
 				...(this.#operation.streaming && { 'flotilla.stream': true }),
 			},
 			message: 'call',

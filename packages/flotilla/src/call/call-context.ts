@@ -2,9 +2,16 @@ import type { Cancellation } from '../context/cancellation.ts';
 import type { Cause } from '../context/cause.ts';
 import type { Consistency, Seen } from '../context/consistency.ts';
 import type { Context, Priority } from '../context/context.ts';
-import { uuidV8 } from '../context/identifiers.ts';
+import { uuidV7, uuidV8 } from '../context/identifiers.ts';
+import {
+	addressInIds,
+	clientOrigin,
+	identityOfWork,
+	reservedKeyPrefix,
+	type WorkIdentity,
+	type WorkOrigin,
+} from '../context/identity.ts';
 import type { Principal } from '../context/principal.ts';
-import { givenId } from '../context/tenant-ids.ts';
 import type { TraceContext } from '../context/trace-context.ts';
 import type { Operation } from '../contract/compile-operations.ts';
 import type { Host } from '../host/host.ts';
@@ -12,20 +19,24 @@ import type { Branch } from './atomic-calls.ts';
 import { CommandLife } from './command-life.ts';
 import { type ErrorMakersByName, errorMakers } from './error-makers.ts';
 import { type InnerCommand, InnerCommands } from './inner-commands.ts';
-import type { JobLink } from './job-link.ts';
 import type { Logger } from './logger.ts';
-import { freshKey, isJobOrStepKey, keyPrefixes, sagaOf, scheduledAtMs } from './made-keys.ts';
+import type { Forwarding } from './operation-versions.ts';
 import type { SentInput } from './sent-input.ts';
+import type { Supervisor } from './supervisor.ts';
 
 /** The options of a call. */
 export interface InvokeOptions {
 	readonly timeoutMs?: number | undefined;
 	readonly signal?: AbortSignal | undefined;
 	readonly idempotencyKey?: string | undefined;
+	/** The origin of a key that the platform has made. */
+	readonly origin?: WorkOrigin | undefined;
+	/** Set if an older version of the operation passes its call on. */
+	readonly forwarding?: Forwarding | undefined;
 	readonly consistency?: Consistency | undefined;
 	/** The session of a caller from outside or from another instance. A calling context has its own. */
 	readonly seen?: Seen | undefined;
-	/** Set only for a job and for a call from another instance: the schema version of the input. */
+	/** Set only for stored work and for a call from another instance: the schema version of the input. */
 	readonly schemaVersion?: number | undefined;
 	/** Set only by a gateway: the command must already have a result, and does not run. */
 	readonly onlyRecorded?: boolean | undefined;
@@ -37,7 +48,7 @@ export interface InvokeOptions {
 	readonly principal?: Principal | undefined;
 	/** Set only by a gateway, and for a call from another instance: see `CallOrigin.clientAddress`. */
 	readonly clientAddress?: string | undefined;
-	/** Set only for a job and for a call from another instance: see `CallContext.operatorRetries`. */
+	/** Set only for stored work and for a call from another instance: see `CallContext.operatorRetries`. */
 	readonly operatorRetries?: number | undefined;
 	/** Set only by a gateway: cancelled when its client leaves. A request may make several calls, so none cancels it. */
 	readonly cancelledBy?: Cancellation | undefined;
@@ -51,15 +62,15 @@ export interface InvokeOptions {
 	readonly peer?: string | undefined;
 	/** Set only for a call from another instance: cancelled when its caller stops waiting. */
 	readonly cancellation?: Cancellation;
-	/** Set only for a job. */
-	readonly job?: JobLink | undefined;
-	/** Set only for a call from another instance, and for a job: what it inherits from its sender, in place of a calling context. */
+	/** Set if the caller takes heartbeats instead of setting a deadline. */
+	readonly supervisor?: Supervisor | undefined;
+	/** Set only for a call from another instance, and for one from a queue: what it inherits from its sender, in place of a calling context. */
 	readonly remote?: {
 		readonly peer: string | undefined;
 		readonly depth: number;
 		readonly priority: Priority | undefined;
 		readonly branch?: Branch | undefined;
-		readonly isJob?: boolean;
+		readonly isQueued?: boolean;
 		readonly isAccepted?: boolean | undefined;
 	};
 }
@@ -68,14 +79,14 @@ export interface InvokeOptions {
 export class CallContext implements Context {
 	readonly operation: Operation;
 	readonly trace: TraceContext;
-	/** The heartbeats of a job postpone it. */
+	/** Heartbeats postpone it. */
 	deadlineMs: number;
 	readonly priority: Priority;
-	/** Whether it is part of work that was accepted earlier: an event, a job or a saga. Admission control never delays it. */
+	/** Whether it is part of work that was accepted and stored earlier. Admission control never delays it. */
 	readonly isAccepted: boolean;
 	/** Whether admission control has given it a place in the queue of a database. */
 	hasEnteredDatabase = false;
-	/** Whether its caller is in another process, or is the queue of a job. */
+	/** Whether its caller is in another process, or is a queue. */
 	readonly isIncoming: boolean;
 	/** The address of the client whose request causes the call, if it came through a gateway. */
 	readonly clientAddress: string | undefined;
@@ -98,19 +109,19 @@ export class CallContext implements Context {
 	readonly sent: SentInput;
 	/** Whether the idempotency key is made here, so that no earlier attempt can have used it. */
 	readonly hasNewKey: boolean;
-	/** Whether the caller may only get the result of an earlier attempt, because its token has expired. */
-	readonly onlyRecorded: boolean;
+	/** Whether the caller may only get the response of an earlier attempt, because its token has expired or its input is invalid. */
+	onlyRecorded: boolean;
+	/** Set if it runs for the call of an older version. */
+	readonly forwarding: Forwarding | undefined;
 	/** Whether the caller of a streaming query has the result of a command of the same trace, and waits for a change. */
 	readonly followsCommand: boolean;
 	/** Set when the handler of another command calls this one without a key. */
 	readonly inner: InnerCommand | undefined;
 	/** Set for a command that takes part in a transaction of another service. */
 	readonly branch: Branch | undefined;
-	/** The saga whose code this is, as `trips/ID`. */
-	readonly saga: string | undefined;
-	/** Set for the call of a job. */
-	readonly job: JobLink | undefined;
-	/** Replaced while the handler of a job runs. */
+	/** See `InvokeOptions`. */
+	readonly supervisor: Supervisor | undefined;
+	/** Replaced while the handler of a supervised call runs. */
 	heartbeat: (progress?: unknown) => void = ignoreHeartbeat;
 	/** The state of a command; `undefined` for queries. */
 	readonly command: CommandLife | undefined;
@@ -118,6 +129,7 @@ export class CallContext implements Context {
 	readonly #above: CommandLife | undefined;
 	readonly #host: Host;
 	#idempotencyKey: string | undefined;
+	#origin: WorkOrigin | undefined;
 	#commandId: string | undefined;
 	#innerCommands: InnerCommands | undefined;
 	readonly #logger: Logger;
@@ -131,8 +143,8 @@ export class CallContext implements Context {
 		this.isAccepted =
 			above.isAccepted === true ||
 			this.priority === 'background' ||
-			parts.job !== undefined ||
-			parts.saga !== undefined;
+			parts.supervisor !== undefined ||
+			parts.journaledAs !== undefined;
 		this.isIncoming = parts.isIncoming === true;
 		this.clientAddress = above.clientAddress;
 		this.operatorRetries = above.operatorRetries ?? 0;
@@ -150,16 +162,19 @@ export class CallContext implements Context {
 		this.followsCommand = parts.followsCommand === true;
 		this.inner = parts.inner;
 		this.branch = parts.branch;
-		this.job = parts.job;
+		this.supervisor = parts.supervisor;
 		this.#idempotencyKey = parts.idempotencyKey ?? parts.inner?.idempotencyKey;
+		this.#origin =
+			parts.origin ?? (parts.idempotencyKey === undefined ? parts.inner?.origin : clientOrigin);
+		this.#commandId = parts.journaledAs;
+		this.forwarding = parts.forwarding;
 		this.hasNewKey = this.#idempotencyKey === undefined;
 		if (parts.operation.kind === 'command') {
-			this.command = new CommandLife(parts.saga === undefined ? 'running' : 'inSaga');
+			this.command = new CommandLife(parts.journaledAs === undefined ? 'running' : 'journaled');
 			this.#above = parts.parent instanceof CallContext ? parts.parent.command : undefined;
 			if (this.#above !== undefined) this.#above.externalEffects++;
 		}
 		this.#host = parts.host;
-		this.saga = parts.saga;
 		this.#logger = parts.logger;
 	}
 
@@ -175,8 +190,18 @@ export class CallContext implements Context {
 	/** The idempotency key of a command: that of its caller, or a new one. */
 	get idempotencyKey(): string {
 		const { clock, random } = this.#host;
-		this.#idempotencyKey ??= freshKey(clock, random);
+		this.#idempotencyKey ??= `${reservedKeyPrefix}fresh:${uuidV7(clock, random)}`;
 		return this.#idempotencyKey;
+	}
+
+	/** The source of a command and of its key. */
+	get origin(): WorkOrigin {
+		this.#origin ??= { kind: 'client', atMs: Math.floor(this.#host.clock.wallMs()) };
+		return this.#origin;
+	}
+
+	get identity(): WorkIdentity {
+		return identityOfWork(this.operation.address, this.principal, this.origin);
 	}
 
 	/**
@@ -184,28 +209,17 @@ export class CallContext implements Context {
 	 * is public, or the handler of such a command calls it.
 	 */
 	get takesGuests(): boolean {
-		return (
-			this.operation.auth === 'public' || this.idempotencyKey.startsWith(keyPrefixes.innerOfPublic)
-		);
-	}
-
-	/**
-	 * The tenant within which the idempotency key counts. A unique key needs none, so jobs and saga steps that an
-	 * earlier release stored keep their records and ids.
-	 */
-	get tenantOfKey(): string | undefined {
-		const tenant = this.principal?.tenant;
-		return tenant === undefined || isJobOrStepKey(this.idempotencyKey) ? undefined : tenant;
+		return this.operation.auth === 'public' || this.origin.takesGuests === true;
 	}
 
 	get commandId(): string {
 		if (this.command === undefined) return this.id;
-		// All steps of a saga have the id of its command.
-		if (this.saga !== undefined) return givenId(this.saga.slice(this.service.length + 1));
-		const { principal, tenantOfKey: tenant } = this;
-		const parts = [this.operation.address, principal?.issuer, principal?.subject];
+		if (this.#commandId !== undefined) return this.#commandId;
+		const { operation, principal } = this;
+		const { tenant, origin } = this.identity;
+		const parts = [addressInIds(operation.address, origin), principal?.issuer, principal?.subject];
 		const text = JSON.stringify(tenant === undefined ? parts : [...parts, tenant]);
-		this.#commandId ??= uuidV8(this.#host.crypto.hmac(this.idempotencyKey, text));
+		this.#commandId = uuidV8(this.#host.crypto.hmac(this.idempotencyKey, text));
 		return this.#commandId;
 	}
 
@@ -215,16 +229,10 @@ export class CallContext implements Context {
 
 	/** The commands that the handler of this one calls. */
 	get innerCommands(): InnerCommands {
-		const { operation, idempotencyKey, takesGuests } = this;
-		const { input } = this.sent;
+		const { operation, idempotencyKey, origin, takesGuests } = this;
+		const { input } = this.forwarding?.sent ?? this.sent;
 		this.#innerCommands ??= new InnerCommands(
-			{
-				address: operation.address,
-				idempotencyKey,
-				input,
-				takesGuests,
-				saga: this.saga ?? sagaOf(idempotencyKey),
-			},
+			{ address: operation.address, idempotencyKey, origin, input, takesGuests },
 			this.#host.crypto,
 		);
 		return this.#innerCommands;
@@ -236,12 +244,12 @@ export class CallContext implements Context {
 	}
 
 	get lastProgress(): unknown {
-		const text = this.job?.lastProgress;
+		const text = this.supervisor?.lastProgress;
 		return text === undefined ? undefined : JSON.parse(text);
 	}
 
 	get scheduledAt(): Date | undefined {
-		const atMs = scheduledAtMs(this.#idempotencyKey ?? '');
+		const atMs = this.#origin?.kind === 'schedule' ? this.#origin.atMs : undefined;
 		return atMs === undefined ? undefined : new Date(atMs);
 	}
 
@@ -290,11 +298,19 @@ export interface CallContextParts {
 	readonly followsCommand?: boolean | undefined;
 	readonly inner: InnerCommand | undefined;
 	readonly branch: Branch | undefined;
-	readonly job?: JobLink | undefined;
+	readonly supervisor?: Supervisor | undefined;
 	readonly consistency?: Consistency | undefined;
 	readonly seen?: Seen | undefined;
-	/** The saga whose code makes the call, as `trips/ID`. */
-	readonly saga?: string;
+	readonly origin?: WorkOrigin | undefined;
+	readonly forwarding?: Forwarding | undefined;
+	/** For code that a journal replays: the id of its command, which all its steps have. */
+	readonly journaledAs?: string;
 	readonly host: Host;
 	readonly logger: Logger;
+}
+
+/** Tells the command of a context, if it has one, that its handler uses the platform. See `CommandLife.usePlatform`. */
+export function usingPlatform<C extends Context | undefined>(context: C): C {
+	if (context instanceof CallContext) context.command?.usePlatform();
+	return context;
 }

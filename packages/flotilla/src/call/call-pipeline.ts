@@ -3,6 +3,7 @@ import { Cancellation } from '../context/cancellation.ts';
 import { isConsistency } from '../context/consistency.ts';
 import type { Context } from '../context/context.ts';
 import { currentContext, runInContext } from '../context/current.ts';
+import { reservedKeyPrefix } from '../context/identity.ts';
 import type { Principal } from '../context/principal.ts';
 import { TraceContext } from '../context/trace-context.ts';
 import type { Operation } from '../contract/compile-operations.ts';
@@ -14,6 +15,7 @@ import { storedForm, wireForm } from '../contract/wire-form.ts';
 import { type ErrorCode, errorTable } from '../errors/error-table.ts';
 import { withCauses } from '../errors/error-text.ts';
 import { FlotillaError, isFlotillaError } from '../errors/flotilla-error.ts';
+import { isRecordedError } from '../errors/recorded-errors.ts';
 import type { Host } from '../host/host.ts';
 import { InFlight } from '../host/in-flight.ts';
 import type { LogLevel } from '../host/logs.ts';
@@ -24,7 +26,7 @@ import type { CallAdmission } from './admission/call-admission.ts';
 import type { Branch } from './atomic-calls.ts';
 import { authorizationError } from './authorization.ts';
 import { CallActivities } from './call-activities.ts';
-import { CallContext, type InvokeOptions } from './call-context.ts';
+import { CallContext, type InvokeOptions, usingPlatform } from './call-context.ts';
 import {
 	cancelledError,
 	deadlineError,
@@ -35,12 +37,12 @@ import {
 import { Deadlines, type Expiring } from './deadlines.ts';
 import { effectSoFar, explainKeyReuse, failureOf, invalid, stackOf } from './failure.ts';
 import type { InnerCommand } from './inner-commands.ts';
-import { JobCalls } from './job-calls.ts';
+import { ifRecorded, mayBeRetry } from './invalid-retry.ts';
 import type { Logger } from './logger.ts';
-import { isJobOrStepKey } from './made-keys.ts';
 import { isAdmissionRejection } from './retry.ts';
 import { SentInput, upcastError, upcastInput } from './sent-input.ts';
 import { StreamingResult } from './streaming-result.ts';
+import { SupervisedCalls } from './supervised-calls.ts';
 
 /** An operation that this process can run. */
 export interface LocalOperation {
@@ -50,6 +52,8 @@ export interface LocalOperation {
 	readonly logger: Logger;
 	/** Whether `run` only passes the call on to another version of the operation. */
 	readonly isForwarding?: boolean;
+	/** For a command with records: whether an earlier attempt of the call has left one, or is about to. */
+	readonly hasRecord?: ((call: CallContext) => Promise<boolean>) | undefined;
 }
 
 export interface CallPipelineParts {
@@ -65,8 +69,10 @@ interface Registered extends LocalOperation {
 	readonly activities: CallActivities;
 	/** Whether it runs in another process; `run` then sends the call there. */
 	readonly isRemote: boolean;
-	/** Replaces `run` for the call of a job. */
-	readonly runJob: LocalOperation['run'];
+	/** Whether its callee is no service, and so has no records. */
+	readonly isExternalApi?: boolean;
+	/** Replaces `run` for a call with a `Supervisor`. */
+	readonly runSupervised: LocalOperation['run'];
 }
 
 /**
@@ -81,7 +87,7 @@ export class CallPipeline {
 	readonly #host: Host;
 	readonly #telemetry: Telemetry;
 	readonly #deadlines: Deadlines;
-	readonly #jobs: JobCalls;
+	readonly #supervised: SupervisedCalls;
 	readonly #operations = new Map<string, Registered>();
 	#remote: ((operation: Operation) => LocalOperation) | undefined;
 	#inFlight = 0;
@@ -98,7 +104,7 @@ export class CallPipeline {
 		this.#host = host;
 		this.#telemetry = telemetry;
 		this.#deadlines = new Deadlines(host.clock);
-		this.#jobs = new JobCalls(host.clock, this.#deadlines, limits.callTimeoutMs);
+		this.#supervised = new SupervisedCalls(host.clock, this.#deadlines, limits.callTimeoutMs);
 		const { metrics } = telemetry;
 		metrics.gauge('flotilla.calls.limit', 'The most calls in progress.', {}).value =
 			limits.callsInFlight;
@@ -114,7 +120,7 @@ export class CallPipeline {
 
 	/** Adds an operation of an external API, which only callers in this process can reach. */
 	registerExternal(external: LocalOperation): void {
-		this.#register(external, true);
+		this.#register({ ...external, isExternalApi: true }, true);
 	}
 
 	/** Sets how operations are called that do not run here. */
@@ -128,12 +134,15 @@ export class CallPipeline {
 		return target === undefined || target.isRemote ? undefined : target.operation;
 	}
 
-	#register(local: LocalOperation, isRemote: boolean): Registered {
+	#register(
+		local: LocalOperation & Pick<Registered, 'isExternalApi'>,
+		isRemote: boolean,
+	): Registered {
 		const { operation, run, isForwarding } = local;
 		const activities = new CallActivities(this.#telemetry, operation, isRemote);
-		const runJob: Registered['runJob'] =
-			isRemote || isForwarding ? run : (input, call) => this.#jobs.run(run, input, call);
-		const registered = { ...local, activities, isRemote, runJob };
+		const runSupervised: Registered['runSupervised'] =
+			isRemote || isForwarding ? run : (input, call) => this.#supervised.run(run, input, call);
+		const registered = { ...local, activities, isRemote, runSupervised };
 		this.#operations.set(operation.address, registered);
 		return registered;
 	}
@@ -146,7 +155,7 @@ export class CallPipeline {
 
 	/** Calls an operation with a single result. */
 	invoke(operation: Operation, input: unknown, options?: InvokeOptions): Promise<unknown> {
-		const parent = currentContext();
+		const parent = usingPlatform(currentContext());
 		const atomic = parent instanceof CallContext ? parent.command?.atomic : undefined;
 		if (atomic === undefined || operation.kind === 'query') {
 			return this.#invoke(operation, parent, input, options);
@@ -258,7 +267,7 @@ export class CallPipeline {
 			return new FlotillaError('FLOTILLA_CALL_IN_TX', message);
 		}
 		if (parent instanceof CallContext && parent.command?.state === 'betweenSteps') {
-			const message = `${operation.address} did not run: the saga of ${parent.operation.address} called it outside of a step.`;
+			const message = `${operation.address} did not run: ${parent.operation.address} called it outside of a step.`;
 			return new FlotillaError('FLOTILLA_CALL_OUTSIDE_STEP', message);
 		}
 		if (parent instanceof CallContext && operation.kind !== 'query') {
@@ -320,14 +329,13 @@ export class CallPipeline {
 		if (isExternal && options?.principal && !options.remote)
 			this.mesh?.authenticated(options.principal);
 		const consistency = options?.consistency;
-		const badOption =
-			levelError(operation, consistency) ?? forgedKeyError(operation, principal, parent, options);
+		const badOption = levelError(operation, consistency) ?? reservedKeyError(operation, options);
 		if (badOption !== undefined) return badOption;
 		const current = upcastInput(operation, sent);
 		if ('problem' in current) return upcastError(operation, current);
 		const timeoutMs = options?.timeoutMs ?? operation.timeoutMs ?? this.limits.callTimeoutMs;
-		// `JobCalls` enforces the timeout of a job.
-		const ownMs = options?.job === undefined ? startMs + timeoutMs : Infinity;
+		// `SupervisedCalls` enforces the timeout of a supervised call.
+		const ownMs = options?.supervisor === undefined ? startMs + timeoutMs : Infinity;
 		const deadlineMs =
 			parent !== undefined && parent.deadlineMs < ownMs ? parent.deadlineMs : ownMs;
 		const cause = parent?.cancellation ?? options?.cancelledBy;
@@ -360,11 +368,13 @@ export class CallPipeline {
 			input: current.value,
 			sent,
 			idempotencyKey: options?.idempotencyKey,
+			origin: options?.origin,
+			forwarding: options?.forwarding,
 			onlyRecorded: options?.onlyRecorded ?? false,
 			followsCommand: options?.followsCommand,
 			inner,
 			branch: branchOf(operation, parent, options),
-			job: options?.job,
+			supervisor: options?.supervisor,
 			consistency,
 			seen: parent === undefined ? options?.seen : parent.seen,
 			host: this.#host,
@@ -426,8 +436,7 @@ export class CallPipeline {
 	reportBug({ operation }: CallContext, error: DeclaredError | FlotillaError): void {
 		if (this.#host.onHandlerError === undefined || isDeclaredError(error)) return;
 		const { code, cause } = error;
-		const wasStopped = code === 'FLOTILLA_SAGA_COMPENSATED' || code === 'FLOTILLA_SAGA_TERMINATED';
-		if (errorTable[code]?.status !== 500 || wasStopped) return;
+		if (errorTable[code]?.status !== 500 || isRecordedError(code)) return;
 		// Another process has reported its own failure. Only the caller sees that a response does not fit its contract.
 		const isRemote = this.#operations.get(operation.address)?.isRemote;
 		const root = withCauses(error).at(-1);
@@ -473,18 +482,13 @@ function levelError({ kind, address }: Operation, level: unknown): FlotillaError
 	return new FlotillaError('FLOTILLA_INPUT_INVALID', message, { details: { operation: address } });
 }
 
-/** Rejects a key with the prefix of a job or a saga step. Such keys are not scoped by tenant, and a handler may pass on a client's key. */
-function forgedKeyError(
+/** A handler may pass on the key of a client, which must not reach the record of a key that the platform has made. */
+function reservedKeyError(
 	{ address }: Operation,
-	principal: Principal | undefined,
-	parent: Context | undefined,
 	options: InvokeOptions | undefined,
 ): FlotillaError | undefined {
-	const key = options?.remote === undefined ? options?.idempotencyKey : undefined;
-	if (key === undefined || principal?.tenant === undefined || !isJobOrStepKey(key))
-		return undefined;
-	// An older version of an operation passes its key on to the current one.
-	if (parent instanceof CallContext && parent.idempotencyKey === key) return undefined;
+	const key = options?.origin === undefined ? options?.idempotencyKey : undefined;
+	if (typeof key !== 'string' || !key.startsWith(reservedKeyPrefix)) return undefined;
 	const message = `${address} did not run: idempotency keys that begin with 'flotilla:' are reserved.`;
 	const details = { operation: address };
 	return new FlotillaError('FLOTILLA_IDEMPOTENCY_KEY_INVALID', message, { details });
@@ -611,6 +615,8 @@ class PendingCall implements Expiring {
 	#responded = false;
 	/** Whether it waits for admission, so that it has had no effect. */
 	#isQueued = false;
+	/** The error of an invalid input. It applies unless an earlier attempt, whose input was still valid, has a response. */
+	#invalidity: FlotillaError | undefined = undefined;
 
 	constructor(
 		pipeline: CallPipeline,
@@ -636,7 +642,7 @@ class PendingCall implements Expiring {
 		if (release !== undefined) {
 			call.cancellation.subscribe((reason) => {
 				const awaitsHandler =
-					call.job !== undefined && reason.code === 'FLOTILLA_DEADLINE_EXCEEDED';
+					call.supervisor !== undefined && reason.code === 'FLOTILLA_DEADLINE_EXCEEDED';
 				if (!awaitsHandler) this.#fail(cancelledError(call, reason));
 			});
 		}
@@ -671,8 +677,15 @@ class PendingCall implements Expiring {
 	#afterInput(checked: Checked): void {
 		if (checked.issues === undefined) this.#admit(checked.value);
 		else {
-			const { operation } = this.#target;
-			this.#fail(invalid('FLOTILLA_INPUT_INVALID', operation, 'The input', checked.issues));
+			const { operation, isRemote, isForwarding, hasRecord } = this.#target;
+			const { call } = this.#opened;
+			const error = invalid('FLOTILLA_INPUT_INVALID', operation, 'The input', checked.issues);
+			const mayKnow = hasRecord !== undefined || isRemote || isForwarding;
+			if (mayKnow && mayBeRetry(call) && !this.#target.isExternalApi) {
+				this.#invalidity = error;
+				call.onlyRecorded = true;
+				this.#admit(call.input);
+			} else this.#fail(error);
 		}
 	}
 
@@ -698,7 +711,9 @@ class PendingCall implements Expiring {
 		if (this.#responded) return;
 		const { call } = this.#opened;
 		try {
-			const run = call.job === undefined ? this.#target.run : this.#target.runJob;
+			const own = call.supervisor === undefined ? this.#target.run : this.#target.runSupervised;
+			const invalidity = this.#invalidity;
+			const run = invalidity ? ifRecorded(own, this.#target.hasRecord, invalidity) : own;
 			const result = runInContext(call, run, input as never, call as never);
 			if (isThenable(result)) {
 				result.then(

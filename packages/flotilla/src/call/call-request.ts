@@ -1,5 +1,6 @@
 import { type Consistency, isConsistency } from '../context/consistency.ts';
 import type { Priority } from '../context/context.ts';
+import { isOriginKind, type WorkOrigin } from '../context/identity.ts';
 import type { Principal } from '../context/principal.ts';
 import { TraceContext } from '../context/trace-context.ts';
 import {
@@ -14,7 +15,7 @@ import {
 } from '../transport/fields.ts';
 import { malformed, parseBody, textOf } from '../transport/frame.ts';
 import type { Encodable } from '../transport/frame-writer.ts';
-import type { JobReport } from './job-link.ts';
+import type { CallReport } from './supervisor.ts';
 
 /** A call between instances, as docs/reference/wire.md describes it. */
 export interface CallRequest {
@@ -35,13 +36,15 @@ export interface CallRequest {
 	readonly depth: number;
 	/** Default: `normal`. */
 	readonly priority?: Priority | undefined;
-	/** Whether a job or a saga calls: see `CallContext.isAccepted`. Background calls need not say so. */
+	/** Whether stored work calls: see `CallContext.isAccepted`. Background calls need not say so. */
 	readonly isAccepted?: boolean | undefined;
 	/** The address of the client whose request causes the call. */
 	readonly clientAddress?: string | undefined;
 	/** See `CallContext.operatorRetries`; 0 if absent. */
 	readonly operatorRetries?: number | undefined;
 	readonly idempotencyKey?: string | undefined;
+	/** Absent if the caller has chosen the key. */
+	readonly origin?: WorkOrigin | undefined;
 	/** Whether the command must already have a result, and does not run. */
 	readonly onlyRecorded?: boolean | undefined;
 	/** Whether the caller of a streaming query has the result of a command of the same trace. */
@@ -56,8 +59,8 @@ export interface CallRequest {
 	readonly seen?: string | undefined;
 	/** The schema version of the input; 1 if absent. */
 	readonly schemaVersion?: number | undefined;
-	/** Only for a job: the last progress of an earlier attempt, as JSON; empty for none. */
-	readonly job?: string | undefined;
+	/** Only for a call with a `Supervisor`: the last progress of an earlier attempt, as JSON; empty for none. */
+	readonly lastProgress?: string | undefined;
 	/** The input in wire form. */
 	readonly input?: unknown;
 }
@@ -146,12 +149,13 @@ function optionsText(request: CallRequest): string {
 		clientAddress: request.clientAddress,
 		operatorRetries: request.operatorRetries,
 		idempotencyKey: request.idempotencyKey,
+		origin: request.origin,
 		transaction: request.transaction,
 		credit: request.credit,
 		consistency: request.consistency,
 		seen: request.seen,
 		schemaVersion: request.schemaVersion,
-		job: request.job,
+		job: request.lastProgress,
 		tracestate: request.trace?.state,
 	});
 	return json === '{}' ? '' : json;
@@ -186,6 +190,7 @@ export function decodeRequest(body: Uint8Array): CallRequest {
 		clientAddress: optional(options, 'clientAddress', text),
 		operatorRetries: optional(options, 'operatorRetries', whole),
 		idempotencyKey: optional(options, 'idempotencyKey', text),
+		origin: optional(options, 'origin', origin),
 		onlyRecorded: (flags & flag.onlyRecorded) !== 0 || undefined,
 		followsCommand: (flags & flag.followsCommand) !== 0 || undefined,
 		transaction: optional(options, 'transaction', transactionId),
@@ -193,7 +198,7 @@ export function decodeRequest(body: Uint8Array): CallRequest {
 		consistency: isConsistency(options.consistency) ? options.consistency : undefined,
 		seen: optional(options, 'seen', text),
 		schemaVersion: optional(options, 'schemaVersion', positive),
-		job: optional(options, 'job', text),
+		lastProgress: optional(options, 'job', text),
 		input: inputAt === body.length ? undefined : parseBody(body.subarray(inputAt)),
 	};
 }
@@ -215,10 +220,14 @@ export function decodeDeclaredError(body: Uint8Array): {
 }
 
 /** @throws {FlotillaError} `FLOTILLA_FRAME_MALFORMED` */
-export function decodeJobReport(body: Uint8Array): JobReport {
+export function encodeReport({ progress, isDelegated }: CallReport): string {
+	return JSON.stringify({ progress, isSagaRunning: isDelegated });
+}
+
+export function decodeReport(body: Uint8Array): CallReport {
 	const fields = fieldsOf(body);
-	const isSagaRunning = fields.isSagaRunning === true;
-	return { progress: optional(fields, 'progress', text), isSagaRunning };
+	const isDelegated = fields.isSagaRunning === true;
+	return { progress: optional(fields, 'progress', text), isDelegated };
 }
 
 /** Databases get the id as a part of a statement. */
@@ -237,5 +246,18 @@ function principal(fields: Fields, name: string): Principal {
 		issuer: text(value, 'issuer'),
 		...(tenant === undefined ? {} : { tenant }),
 		scopes: texts(value, 'scopes'),
+	};
+}
+
+function origin(fields: Fields, name: string): WorkOrigin {
+	const value = fields[name];
+	if (!isObject(value) || !isOriginKind(value.kind)) throw malformed(`'${name}' is not an origin`);
+	return {
+		kind: value.kind,
+		atMs: optional(value, 'atMs', whole),
+		holder: optional(value, 'holder', text),
+		takesGuests: value.takesGuests === true || undefined,
+		isBelowStored: value.isBelowStored === true || undefined,
+		hasVersionedIds: value.hasVersionedIds === true || undefined,
 	};
 }

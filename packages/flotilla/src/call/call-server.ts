@@ -8,9 +8,14 @@ import { checkServes } from '../transport/discovery/check-serves.ts';
 import type { IncomingRequest, Peer } from '../transport/incoming-request.ts';
 import type { InvokeOptions } from './call-context.ts';
 import type { CallPipeline } from './call-pipeline.ts';
-import { type CallRequest, decodeRequest, encodeDeclaredError } from './call-request.ts';
+import {
+	type CallRequest,
+	decodeRequest,
+	encodeDeclaredError,
+	encodeReport,
+} from './call-request.ts';
 import { ItemFlow } from './item-flow.ts';
-import type { JobLink } from './job-link.ts';
+import type { Supervisor } from './supervisor.ts';
 
 /** Runs the calls of other instances. */
 export class CallServer {
@@ -124,12 +129,13 @@ function optionsOf(
 		isExternal: request.internal !== true,
 		trace,
 		idempotencyKey: request.idempotencyKey,
+		origin: request.origin,
 		schemaVersion: request.schemaVersion ?? 1,
 		onlyRecorded: request.onlyRecorded,
 		followsCommand: request.followsCommand,
 		consistency: request.consistency,
 		seen: sessionOf(request, incoming),
-		job: jobOf(request, incoming),
+		supervisor: supervisorOf(request, incoming),
 		cancellation,
 		clientAddress: request.clientAddress,
 		operatorRetries: request.operatorRetries,
@@ -139,12 +145,15 @@ function optionsOf(
 	};
 }
 
-/** The reports of a job travel as items before its response. */
-function jobOf({ job }: CallRequest, incoming: IncomingRequest): JobLink | undefined {
-	if (job === undefined) return undefined;
+/** The reports for a supervisor travel as items before its response. */
+function supervisorOf(
+	{ lastProgress }: CallRequest,
+	incoming: IncomingRequest,
+): Supervisor | undefined {
+	if (lastProgress === undefined) return undefined;
 	return {
-		lastProgress: job === '' ? undefined : job,
-		report: (report) => incoming.item(JSON.stringify(report)),
+		lastProgress: lastProgress === '' ? undefined : lastProgress,
+		report: (report) => incoming.item(encodeReport(report)),
 	};
 }
 

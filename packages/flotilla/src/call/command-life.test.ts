@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type CommandEvent, CommandLife } from './command-life.ts';
 
-function after(initial: 'running' | 'inSaga', ...events: readonly CommandEvent[]): string {
+function after(initial: 'running' | 'journaled', ...events: readonly CommandEvent[]): string {
 	const life = new CommandLife(initial);
 	for (const event of events) life.on(event);
 	return `${life.state}: ${life.effect}`;
@@ -19,5 +19,5 @@ test('the effect of a failure follows the transaction', () => {
 test('no event takes back a commit, or gives the code of a saga a transaction', () => {
 	const late = ['rollBack', 'collected', 'begin', 'collect'] as const;
 	assert.equal(after('running', 'begin', 'commit', ...late), 'committed: done');
-	assert.equal(after('inSaga', ...late, 'commit'), 'inSaga: unknown');
+	assert.equal(after('journaled', ...late, 'commit'), 'journaled: unknown');
 });

@@ -152,7 +152,7 @@ export class ExternalCalls {
 		const { contract, resilience } = this.#api;
 		const { timeoutMs = this.#parts.limits.callTimeoutMs } = operation;
 		const isSafe = isSafeToRepeat(contract, operation);
-		// The call of a job has no deadline.
+		// A supervised call has no deadline.
 		const wholeMs =
 			remainingMs === Infinity ? timeoutMs : Math.ceil(Math.max(timeoutMs, remainingMs));
 		const { retries = 2, attemptTimeoutMs = wholeMs } = isSafe ? resilience : { retries: 0 };
@@ -187,7 +187,7 @@ function attemptError({ address }: Operation, thrown: unknown): { readonly effec
 	);
 }
 
-/** The pipeline would check it too, but only an error from here keeps a job or a saga from sending the command again. */
+/** The pipeline would check it too, but only an error from here keeps stored work from sending the command again. */
 async function checkOutput(operation: Operation, result: unknown): Promise<void> {
 	const { issues } = (await operation.output?.check(result)) ?? {};
 	if (issues !== undefined)

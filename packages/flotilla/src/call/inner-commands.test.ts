@@ -11,7 +11,7 @@ const order = {
 	idempotencyKey: 'k',
 	input: 1,
 	takesGuests: false,
-	saga: undefined,
+	origin: { kind: 'client' } as const,
 };
 const tried = (other: Partial<typeof order> = {}) =>
 	new InnerCommands({ ...order, ...other }, crypto);

@@ -1,19 +1,25 @@
 import { hex } from '../context/hex.ts';
+import {
+	addressInIds,
+	derivedKey,
+	innerOrigin,
+	isOfStoredWork,
+	type WorkOrigin,
+} from '../context/identity.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import type { Cryptography } from '../host/cryptography.ts';
 import { digestOf } from './input-digest.ts';
 import { callLimits } from './limits.ts';
-import { keyPrefixes } from './made-keys.ts';
 
 /** The command whose handler calls others. */
 interface CallingCommand {
 	readonly address: string;
 	readonly idempotencyKey: string;
+	readonly origin: WorkOrigin;
+	/** As its caller has sent it, in the version that the caller has. */
 	readonly input: unknown;
 	/** Whether guests may send it: see `CallContext.takesGuests`. */
 	readonly takesGuests: boolean;
-	/** The saga for which it runs, as `trips/ID`. */
-	readonly saga: string | undefined;
 }
 
 /** A command that the handler of another one calls without an explicit idempotency key. */
@@ -21,6 +27,7 @@ export interface InnerCommand {
 	/** The operation that calls it. */
 	readonly calledBy: string;
 	readonly idempotencyKey: string;
+	readonly origin: WorkOrigin;
 	/** Set when too many calls of the handler have no result. */
 	readonly rejection: FlotillaError | undefined;
 	/** Reports that the call failed without a result: a call with the same input repeats it. */
@@ -30,11 +37,13 @@ export interface InnerCommand {
 /**
  * Gives the commands that a handler calls their idempotency keys. A key derives from the key of the calling
  * command, its input and the number of the call, so it is the same each time that the handler runs for that
- * command. The input separates callers who sent different commands under the same short key.
+ * command, in any major version. The input separates callers who sent different commands under the same short key. Below stored
+ * work it does not count: the key is unique, and a retry may come from a caller that has moved to another version.
  */
 export class InnerCommands {
 	readonly #outer: CallingCommand;
 	readonly #crypto: Cryptography;
+	readonly #origin: WorkOrigin;
 	readonly #inputDigest: string;
 	/** The number of calls so far, by operation. */
 	readonly #counts = new Map<string, number>();
@@ -45,21 +54,25 @@ export class InnerCommands {
 	constructor(outer: CallingCommand, crypto: Cryptography) {
 		this.#outer = outer;
 		this.#crypto = crypto;
-		this.#inputDigest = digestOf(outer.input, outer.idempotencyKey, crypto);
+		const { origin, takesGuests, input } = outer;
+		this.#origin = innerOrigin(origin, takesGuests);
+		const ignoresInput = isOfStoredWork(origin) && origin.hasVersionedIds === undefined;
+		this.#inputDigest = ignoresInput ? '' : digestOf(input, outer, crypto);
 	}
 
 	/** Numbers a call. One that repeats a call without a result gets its number, and so its key. */
-	begin(address: string, input: unknown): InnerCommand {
+	begin(called: string, input: unknown): InnerCommand {
+		const origin = this.#origin;
+		const address = addressInIds(called, origin);
 		const number = this.#repeated(address, input) ?? this.#next(address);
-		const { address: calledBy, idempotencyKey: outerKey, takesGuests, saga } = this.#outer;
-		const text = JSON.stringify([calledBy, this.#inputDigest, address, number]);
-		const key = this.#crypto.hmac(outerKey, text);
-		const inner = takesGuests ? keyPrefixes.innerOfPublic : keyPrefixes.innerOfProtected;
-		const prefix = outerKey.startsWith(keyPrefixes.step) ? keyPrefixes.step : inner;
+		const { address: calledBy, idempotencyKey: outerKey } = this.#outer;
+		const parts = [addressInIds(calledBy, origin), this.#inputDigest, address, number];
+		const key = hex(this.#crypto.hmac(outerKey, JSON.stringify(parts)));
 		return {
 			calledBy,
-			idempotencyKey: `${prefix}${hex(key)}${saga === undefined ? '' : `@${saga}`}`,
-			rejection: this.#isFull ? tooMany(calledBy, address) : undefined,
+			idempotencyKey: derivedKey(key, origin),
+			origin,
+			rejection: this.#isFull ? tooMany(calledBy, called) : undefined,
 			unresolved: () => this.#keep(address, input, number),
 		};
 	}
@@ -98,7 +111,7 @@ export class InnerCommands {
 	}
 
 	#nameOf(address: string, input: unknown): string {
-		return `${address} ${digestOf(input, this.#outer.idempotencyKey, this.#crypto)}`;
+		return `${address} ${digestOf(input, this.#outer, this.#crypto)}`;
 	}
 }
 

@@ -1,15 +1,17 @@
 import { hex } from '../context/hex.ts';
+import { traitsOf, type WorkOrigin } from '../context/identity.ts';
 import type { Cryptography } from '../host/cryptography.ts';
-import { keyPrefixes } from './made-keys.ts';
 
 /**
  * A digest of an input, independent of the order of its fields. The idempotency key is part of it, because
  * inputs may contain passwords, which could be guessed from a plain digest.
- *
- * Below a step of a saga it leaves times out, so that a retry with a later `Date.now()` is still the same command.
  */
-export function digestOf(input: unknown, key: string, crypto: Cryptography): string {
-	return hex(crypto.hmac(key, canonicalJson(input, key.startsWith(keyPrefixes.step))));
+export function digestOf(
+	input: unknown,
+	{ idempotencyKey, origin }: { readonly idempotencyKey: string; readonly origin: WorkOrigin },
+	crypto: Cryptography,
+): string {
+	return hex(crypto.hmac(idempotencyKey, canonicalJson(input, traitsOf(origin).ignoresTimes)));
 }
 
 function canonicalJson(value: unknown, ignoresTimes = false): string {

@@ -6,7 +6,7 @@ export const callLimits = {
 	resilientTargets: 1_000,
 	/** Silence after which a streaming call no longer counts towards `callsPerService`. */
 	quietStreamMs: 1_000,
-	/** Size of the progress in a heartbeat of a job, as JSON. */
+	/** Size of the progress in a heartbeat, as JSON. */
 	progressLength: 4_096,
 	/** Shortest interval at which the progress of a job is sent to its queue, and at which it is stored there. */
 	progressIntervalMs: 1_000,

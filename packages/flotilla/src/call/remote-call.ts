@@ -1,3 +1,4 @@
+import { hasGeneratedKey } from '../context/identity.ts';
 import type { Operation } from '../contract/compile-operations.ts';
 import { DeclaredError } from '../contract/declared-error.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
@@ -11,12 +12,7 @@ import type { Encodable } from '../transport/frame-writer.ts';
 import type { AttemptOutcome, SentRequest } from './attempt.ts';
 import { untilResponse } from './attempts.ts';
 import type { CallContext } from './call-context.ts';
-import {
-	callHandler,
-	decodeDeclaredError,
-	decodeJobReport,
-	encodeRequest,
-} from './call-request.ts';
+import { callHandler, decodeDeclaredError, decodeReport, encodeRequest } from './call-request.ts';
 import type { Deadlines } from './deadlines.ts';
 import { RemoteItems } from './remote-items.ts';
 
@@ -77,6 +73,7 @@ function requestOf(call: CallContext, { mesh }: ClientConnection): Encodable {
 		clientAddress: call.clientAddress,
 		operatorRetries: call.operatorRetries || undefined,
 		idempotencyKey: operation.kind === 'command' ? call.idempotencyKey : undefined,
+		origin: operation.kind === 'command' && hasGeneratedKey(call.origin) ? call.origin : undefined,
 		onlyRecorded: call.onlyRecorded || undefined,
 		followsCommand: call.followsCommand || undefined,
 		transaction: call.branch?.transaction,
@@ -84,7 +81,7 @@ function requestOf(call: CallContext, { mesh }: ClientConnection): Encodable {
 		consistency: call.consistency === 'strong' ? undefined : call.consistency,
 		seen: call.seen?.text,
 		schemaVersion: sent.schemaVersion === 1 ? undefined : sent.schemaVersion,
-		job: call.job && (call.job.lastProgress ?? ''),
+		lastProgress: call.supervisor && (call.supervisor.lastProgress ?? ''),
 		input: sent.input,
 	});
 }
@@ -121,8 +118,8 @@ class CallExchange implements Exchange, SentRequest {
 	frame(kind: FrameKind, body: Uint8Array): void {
 		const call = this.#call;
 		if (kind === frameKind.seen && call.seen?.merge(textOf(body))) return;
-		if (kind === frameKind.item && call.job) {
-			call.job.report(decodeJobReport(body));
+		if (kind === frameKind.item && call.supervisor) {
+			call.supervisor.report(decodeReport(body));
 			return;
 		}
 		const isReplay = kind === frameKind.replay;

@@ -3,7 +3,7 @@ import { copyJson } from '../contract/json-value.ts';
 import { schemaVersionOf, type Upcast, upcast } from '../contract/upcast.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 
-/** The input of a call as its caller or its job has it, which may be in another schema version than the callee's. */
+/** The input of a call as its caller has sent or stored it, which may be in another schema version than the callee's. */
 export class SentInput {
 	readonly input: unknown;
 	readonly schemaVersion: number;

@@ -419,6 +419,13 @@ export const errorTable = {
 		status: 410,
 		remedy: 'Do not send the command again. Read the current state with a query.',
 	},
+	FLOTILLA_RESULT_OF_OTHER_VERSION: {
+		when: 'A command was retried in another major version of its contract, to which its recorded response cannot be converted.',
+		effect: 'done',
+		status: 409,
+		remedy:
+			'Retry it in the version of its first attempt, or read the current state with a query. Do not use a new key.',
+	},
 	FLOTILLA_JOB_UNREADABLE: {
 		when: 'The command of an unfinished job was removed, or its input has changed.',
 		effect: 'none',

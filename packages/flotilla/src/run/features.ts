@@ -18,7 +18,7 @@ import { Lifecycle } from '../service/lifecycle.ts';
 import type { Service } from '../service/service.ts';
 import type { Feature } from '../service/uses.ts';
 import { attemptsMigration } from '../work/attempt-store.ts';
-import { idempotencyMigrations } from '../work/idempotency-store.ts';
+import { idempotencyMigrations } from '../work/idempotency-migrations.ts';
 import { RecordSweeper } from '../work/record-sweeper.ts';
 
 /**

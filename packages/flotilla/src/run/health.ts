@@ -98,8 +98,8 @@ export class HealthCheck {
 		return (database.reserved ?? database).transaction(
 			(session) =>
 				session.query(sql`
-					insert into flotilla_once (scope, key, input_digest, outcome, value, expires_at_ms)
-					values ('health', ${peers.instance}, '', 'seen', '', ${expiredMs})
+					insert into flotilla_once (scope, key, input_digest, outcome, value, expires_at_ms, version)
+					values ('health', ${peers.instance}, '', 'seen', '', ${expiredMs}, 1)
 					on conflict (scope, key) do update set expires_at_ms = excluded.expires_at_ms`),
 			'read-committed',
 		);

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { z } from 'zod';
-import { freshKey, keyPrefixes } from '../call/made-keys.ts';
+import type { InvokeOptions } from '../call/call-context.ts';
 import { contract } from '../contract/contract.ts';
 import type { Clock } from '../host/clock.ts';
 import { formatLimits } from '../host/format-limits.ts';
@@ -14,6 +14,7 @@ import { app } from '../service/app.ts';
 import { service } from '../service/service.ts';
 import { workLimits } from '../work/limits.ts';
 import { run } from './run.ts';
+import { invokeAsPlatform, madeNow } from './testing-origins.ts';
 
 const hourMs = 3_600_000;
 const Count = z.object({ count: z.int() });
@@ -89,12 +90,14 @@ async function open() {
 	});
 	const client = fleet.client(Counter);
 	return {
-		host,
 		clock,
 		records: async () => (await client.records()).count,
 		/** Returns the number of the run that the response comes from. */
-		count: async (idempotencyKey: string) =>
-			(await client.count(undefined, { idempotencyKey })).count,
+		count: async (key: string | InvokeOptions) => {
+			const options = typeof key === 'string' ? { idempotencyKey: key } : key;
+			return Count.parse(await invokeAsPlatform(fleet, [Counter, 'count'], undefined, options))
+				.count;
+		},
 		/** Runs the sweep, and returns after the next one is scheduled. */
 		sweep: async () => {
 			const { sweep } = clock;
@@ -148,18 +151,19 @@ test('a result outlives a wall clock that is a year off for some hours', async (
 test('a call that the platform repeats after a long stop has no effect again', async () => {
 	await using world = await open();
 	const { clock, count } = world;
-	for (const [index, start] of Object.values(keyPrefixes).slice(1).entries()) {
+	for (const [index, kind] of (['service', 'job', 'schedule', 'step'] as const).entries()) {
+		const key = { idempotencyKey: `flotilla:${kind}:1`, origin: { kind } };
 		clock.aheadMs = 0;
-		assert.equal(await count(`${start}1`), index + 1);
+		assert.equal(await count(key), index + 1);
 		clock.aheadMs = defaultLimits.idempotencyRetentionMs + hourMs;
-		assert.equal(await count(`${start}1`), index + 1);
+		assert.equal(await count(key), index + 1);
 	}
 });
 
 test('a generated key is rejected when its result may be gone, and never runs again', async () => {
 	await using world = await open();
-	const { clock, count, sweep, host } = world;
-	const key = freshKey(clock, host.random);
+	const { clock, count, sweep } = world;
+	const key = madeNow(clock);
 	assert.equal(await count(key), 1);
 	clock.aheadMs = defaultLimits.idempotencyRetentionMs - hourMs;
 	assert.equal(await count(key), 1);
@@ -170,9 +174,9 @@ test('a generated key is rejected when its result may be gone, and never runs ag
 
 test('a result under a key that is ahead of the clock is kept as long as the key is good', async () => {
 	await using world = await open();
-	const { clock, count, sweep, host } = world;
+	const { clock, count, sweep } = world;
 	clock.aheadMs = formatLimits.idempotencyKeyAheadMs - hourMs;
-	const key = freshKey(clock, host.random);
+	const key = madeNow(clock);
 	clock.aheadMs = 0;
 	assert.equal(await count(key), 1);
 	clock.aheadMs = defaultLimits.idempotencyRetentionMs + hourMs;

@@ -1,4 +1,5 @@
 import { Cancellation } from '../context/cancellation.ts';
+import { lastingAddress } from '../context/identity.ts';
 import type { Contract } from '../contract/contract.ts';
 import { databaseLimits } from '../database/limits.ts';
 import { sql } from '../database/sql.ts';
@@ -57,7 +58,7 @@ async function checkSubscriber(
 	{ service, emitter, event }: { service: string; emitter: Contract; event: string },
 	cancellation: Cancellation,
 ): Promise<void> {
-	const [unit, scope] = [units.get(service), `event ${event}`];
+	const [unit, scope] = [units.get(service), `event ${lastingAddress(event)}`];
 	const any = sql`select 1 as found from flotilla_once where scope = ${scope} limit 1`;
 	const found = await unit?.database.snapshot((session) => session.query(any), 'read-committed');
 	// The cursor of a new subscription begins behind events that it never got.

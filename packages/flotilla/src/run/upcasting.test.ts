@@ -1,4 +1,5 @@
 // Two releases of an app whose schemas are equal: the first counts euros, the second cents.
+
 import assert from 'node:assert/strict';
 import { EventEmitter, on } from 'node:events';
 import { mkdtempDisposable, rm } from 'node:fs/promises';
@@ -18,6 +19,7 @@ import { nodeHost } from '../node/node-host.ts';
 import { app } from '../service/app.ts';
 import { type Service, service } from '../service/service.ts';
 import { run } from './run.ts';
+import { invokeAsPlatform } from './testing-origins.ts';
 
 const Sale = z.object({ id: z.string(), amount: z.int() });
 const euros: readonly Upcaster[] = [];
@@ -177,9 +179,9 @@ test('a job that is repeated after an update is still the same command, and a ro
 	using database = new DatabaseSync(fleet.file('tills'));
 	const job = database.prepare('select idempotency_key from flotilla_jobs').get();
 	// The job took effect, but its sender stopped before it could record that.
-	await (await fleet.start('books', old.services))
-		.client(old.Books)
-		.enter({ id: 'a', amount: 5 }, { idempotencyKey: String(job?.idempotency_key) });
+	const ofJob = { idempotencyKey: String(job?.idempotency_key), origin: { kind: 'job' } } as const;
+	const books = await fleet.start('books', old.services);
+	await invokeAsPlatform(books, [old.Books, 'enter'], { id: 'a', amount: 5 }, ofJob);
 	await fleet.stop('tills');
 	database.exec('update flotilla_jobs set due_ms = 0');
 	await fleet.start('books', now.services);

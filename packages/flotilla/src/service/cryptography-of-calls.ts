@@ -1,3 +1,4 @@
+import { usingPlatform } from '../call/call-context.ts';
 import { currentContext } from '../context/current.ts';
 import type { Cryptography, PasswordOptions } from '../host/cryptography.ts';
 
@@ -24,5 +25,6 @@ export function cryptographyOfCalls(crypto: Cryptography): Cryptography {
 
 /** Reads the signal lazily, because reading it creates it. */
 function ofCall(options: PasswordOptions | undefined): PasswordOptions {
-	return { signal: options?.signal ?? currentContext()?.cancellation.signal };
+	const context = usingPlatform(currentContext());
+	return { signal: options?.signal ?? context?.cancellation.signal };
 }

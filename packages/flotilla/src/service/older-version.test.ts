@@ -156,10 +156,10 @@ test('calls of a deprecated version are counted by caller', async () => {
 	assert.deepEqual(counted, [line('outside'), line('shelf')]);
 });
 
-test('a subscriber to an older version is rejected, because nobody emits its events', async () => {
+test('a subscriber to an event that only an older version has is rejected', async () => {
 	const event = { happened: { data: Sku, key: 'sku' } } as const;
-	const [Old, Now] = [1, 2].map((version) => contract('shelf', { version, events: event }));
-	assert.ok(Old && Now);
+	const Old = contract('shelf', { version: 1, events: event });
+	const Now = contract('shelf', { version: 2 });
 	const shelf = service(Now, { migrations: [] }, () => ({}));
 	const Reader = contract('reader', { version: 1 });
 	const reader = service(Reader, { needs: { shelf: Old }, migrations: [] }, () => ({
@@ -168,7 +168,7 @@ test('a subscriber to an older version is rejected, because nobody emits its eve
 	const dataDir = await mkdtemp(join(tmpdir(), 'older-'));
 	await assert.rejects(
 		run(app('shop', [shelf, olderVersion(Old, Now, {}), reader]), { dataDir }),
-		/'reader' subscribes to 'shelf@1', an older version without events\. Subscribe to version 2/,
+		/'reader' subscribes to shelf@1\/happened, and would not get it from version 2/,
 	);
 });
 

@@ -12,7 +12,7 @@ export interface OlderVersion {
 	readonly '~flotilla': 'older-version';
 	readonly contract: Contract;
 	readonly current: Contract;
-	/** By name of the operation. */
+	/** By name of the operation or the event. */
 	readonly conversions: Readonly<Record<string, AnyConversion | undefined>>;
 }
 
@@ -20,6 +20,8 @@ export interface OlderVersion {
 export interface AnyConversion {
 	readonly input?: (input: never) => unknown;
 	readonly output?: (output: never) => unknown;
+	/** For an event. */
+	readonly data?: (data: never) => unknown;
 	readonly errors?: Readonly<
 		Record<string, ((data: never, errors: never) => DeclaredError) | undefined>
 	>;
@@ -31,9 +33,11 @@ export interface AnyConversion {
  *
  * An operation needs a conversion only where the types do not fit: `input` turns an old input into a current one,
  * `output` a current result, or each value of a stream, into an old one, and `errors` has a function for each declared
- * error that the old version lacks or describes otherwise. Events are not converted.
+ * error that the old version lacks or describes otherwise. An event with a new upcaster needs `data`, which turns a current event into an
+ * old one, as long as the old version has subscribers.
  *
- * @throws {FlotillaError} `FLOTILLA_SERVICE_INVALID`: the current version lacks an operation of the old one.
+ * @throws {FlotillaError} `FLOTILLA_SERVICE_INVALID`: the current version lacks an operation of the old one, or an event has
+ *   a conversion, but no upcaster.
  * @example
  * const orders1 = olderVersion(OrdersV1, Orders, {
  *   place: {
@@ -46,7 +50,8 @@ export interface AnyConversion {
 export function olderVersion<Old extends Contract, Current extends Contract>(
 	old: Old,
 	current: Current,
-	conversions: Conversions<OperationsOf<Old>, OperationsOf<Current>>,
+	conversions: Conversions<OperationsOf<Old>, OperationsOf<Current>> &
+		EventConversions<EventsOf<Old>, EventsOf<Current>>,
 ): OlderVersion {
 	const reject = (reason: string): never => {
 		const message = `${old.name}@${old.version} cannot be served by ${current.name}@${current.version}: ${reason}.`;
@@ -67,7 +72,13 @@ export function olderVersion<Old extends Contract, Current extends Contract>(
 			);
 		}
 	}
-	return { '~flotilla': 'older-version', contract: old, current, conversions };
+	const all: OlderVersion['conversions'] = conversions;
+	for (const { name, upcasters } of old.events.values()) {
+		const isChanged = (current.events.get(name)?.upcasters.length ?? 0) > upcasters.length;
+		if (all[name]?.data !== undefined && !isChanged)
+			reject(`the event '${name}' has changed, so its stored ones need a new upcaster in \`from\``);
+	}
+	return { '~flotilla': 'older-version', contract: old, current, conversions: all };
 }
 
 /** The parts of an operation that both schemas convert, such as euros to cents. The compiler sees only that their types fit. */
@@ -84,6 +95,18 @@ function* convertedTwice(
 			yield `error '${code}'`;
 	}
 }
+
+type EventsOf<C> = C extends Contract<string, infer D> ? NonNullable<D['events']> : never;
+
+type DataFor<D, F extends 'input' | 'output'> = D extends { readonly data: infer S extends Schema }
+	? Form<S, F>
+	: never;
+
+type EventConversions<Old, Current> = {
+	readonly [Name in keyof Old & keyof Current]?: {
+		readonly data?: (data: DataFor<Current[Name], 'output'>) => DataFor<Old[Name], 'input'>;
+	};
+};
 
 type OperationsOf<C> =
 	C extends Contract<string, infer D>

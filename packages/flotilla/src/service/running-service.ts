@@ -21,6 +21,7 @@ import { applyMiddleware } from './middleware.ts';
 import { missingFeature, optionalMembers } from './optional-features.ts';
 import { withRequiredPrincipal } from './required-principal.ts';
 import { serveOlderVersion } from './serve-older-version.ts';
+import { servedVersionsOf } from './served-versions.ts';
 import type { AnyHandler, AnyImplementation, Service } from './service.ts';
 
 export interface StartServiceParts {
@@ -46,7 +47,7 @@ export function startService(parts: StartServiceParts): void {
 	const { service, unit, features, host, telemetry, calls } = parts;
 	const { contract } = service;
 	const logger = loggerOf(telemetry, contract.name);
-	const commands = unit && new CommandRunner(unit, host);
+	const commands = unit && new CommandRunner(unit, host, servedVersionsOf(service));
 	for (const feature of features) {
 		if (feature.transactionOf) unit?.join(transactionMembers(service, feature, logger));
 	}
@@ -72,7 +73,12 @@ export function startService(parts: StartServiceParts): void {
 			applyMiddleware(features, operation, run),
 			telemetry,
 		);
-		calls.register({ operation, run: counted, logger });
+		calls.register({
+			operation,
+			run: counted,
+			logger,
+			hasRecord: isCommand ? commands?.hasRecord : undefined,
+		});
 	}
 	for (const older of service.olderVersions ?? [])
 		serveOlderVersion(older, { calls, logger, telemetry });

@@ -1,3 +1,5 @@
+import { usingPlatform } from '../call/call-context.ts';
+import { currentContext } from '../context/current.ts';
 import type { Operation } from '../contract/compile-operations.ts';
 import type { Contract } from '../contract/contract.ts';
 import type { OutputOf, Schema } from '../contract/schema.ts';
@@ -130,6 +132,7 @@ function handlersOf(
 
 function missing(contract: Contract, { name, address }: Operation): AnyHandler {
 	return () => {
+		usingPlatform(currentContext());
 		const message = `The double of '${contract.name}' does not implement '${name}', which was called.`;
 		throw new FlotillaError('FLOTILLA_DOUBLE_INCOMPLETE', message, {
 			details: { operation: address },

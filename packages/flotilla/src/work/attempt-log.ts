@@ -84,7 +84,7 @@ const lastTurnMs = 3_600_000;
  * Contains work that kills its process, by recording each attempt in the database before it runs. An attempt whose
  * record is still there at the next one has crashed. That counts as a failed attempt, and repeated crashes fail the work.
  *
- * Callers skip the log for the first attempt of new work, which would otherwise cost every event and job a commit. Its own
+ * Callers skip the log for the first attempt of new work, which would otherwise cost each piece of it a commit. Its own
  * row is the record: work that is already there when a process takes over may have run, and goes through the log.
  */
 export class AttemptLog {
@@ -115,7 +115,7 @@ export class AttemptLog {
 	/**
 	 * Records an attempt, and then runs it.
 	 *
-	 * @param work Identifies the work within the service and names it in errors: `the job 0193…`.
+	 * @param work Identifies the work within the service and names it in errors, by its kind and id.
 	 * @throws {FlotillaError} `FLOTILLA_WORK_CRASHED` if the previous attempt never ended, or if the process that ran this
 	 *   one went away; `FLOTILLA_UNAVAILABLE` with `details.notStarted` if it could not be recorded; or its own error.
 	 */

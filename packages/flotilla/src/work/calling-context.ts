@@ -1,4 +1,4 @@
-import { CallContext } from '../call/call-context.ts';
+import { CallContext, usingPlatform } from '../call/call-context.ts';
 import type { Context } from '../context/context.ts';
 import { currentContext } from '../context/current.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
@@ -6,7 +6,7 @@ import type { UnitOfWork } from './unit-of-work.ts';
 
 /** The context of the call that uses a member of the environment, such as `read`. */
 export function callingContext(service: string, member: string): Context {
-	const context = currentContext();
+	const context = usingPlatform(currentContext());
 	if (context !== undefined) return context;
 	const message = `'${member}' of '${service}' was used outside of a call.`;
 	throw new FlotillaError('FLOTILLA_TX_OUTSIDE_COMMAND', message);

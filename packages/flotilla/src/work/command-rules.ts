@@ -40,18 +40,19 @@ export async function runHandler(
 ): Promise<unknown> {
 	const { command, operation } = call;
 	let problem: string;
-	if (command !== undefined) command.isInHandler = true;
 	try {
-		const result = await handler(input, call as never);
+		const result = await (command
+			? command.enterHandler(handler, input, call as never)
+			: handler(input, call as never));
+		command?.leaveHandler('returned');
 		if (command?.effect !== 'unknown') return result;
 		problem =
 			'returned without awaiting its transaction, or ignored its error, so the outcome is unknown';
 	} catch (error) {
 		const isResponse = isDeclaredError(error) && error.operation === operation.address;
+		command?.leaveHandler(isResponse ? 'declared' : { error });
 		if (!isResponse || command?.effect === 'none') throw thrownByUser(call, error);
 		problem = `threw '${error.code}', but its transaction did not fail`;
-	} finally {
-		if (command !== undefined) command.isInHandler = false;
 	}
 	throw mismatch(call, problem, command?.effect === 'done' ? 'done' : 'unknown');
 }

@@ -126,7 +126,9 @@ test('a key belongs to the command that takes effect, not to the one that came f
 		const second = write('second');
 		resumed.resolve();
 		const reused = 'FLOTILLA_IDEMPOTENCY_KEY_REUSED none';
-		const expected = fails ? ['FLOTILLA_HANDLER_FAILED none', 'succeeded'] : ['succeeded', reused];
+		const expected = fails
+			? ['FLOTILLA_HANDLER_FAILED unknown', 'succeeded']
+			: ['succeeded', reused];
 		assert.deepEqual(await Promise.all([first, second]), expected);
 	}
 });
@@ -170,7 +172,7 @@ test('an invalid output is blamed on the transaction only if it came from there'
 	await assert.rejects(empty.write({ id: 'a' }), /The output of book@1\/write is invalid/);
 });
 
-test('a handler cannot open its transaction once its caller has heard that nothing took effect', async () => {
+test('a handler cannot open its transaction once its caller has heard that it failed', async () => {
 	await using opened = new AsyncDisposableStack();
 	const slowStep = Promise.withResolvers<void>();
 	let late: Promise<string> | undefined;
@@ -180,7 +182,7 @@ test('a handler cannot open its transaction once its caller has heard that nothi
 		const [result] = await Promise.all([inserting, Promise.reject(new Error('A check failed.'))]);
 		return result;
 	});
-	assert.equal(await codeOf(book.write({ id: 'a' })), 'FLOTILLA_HANDLER_FAILED none');
+	assert.equal(await codeOf(book.write({ id: 'a' })), 'FLOTILLA_HANDLER_FAILED unknown');
 	slowStep.resolve();
 	assert.equal(await late, 'FLOTILLA_TX_CLOSED none');
 	assert.deepEqual(await book.entries(), { count: 0 });

@@ -1,7 +1,8 @@
 import type { CallContext } from '../call/call-context.ts';
 import type { CommandLife } from '../call/command-life.ts';
 import { digestOf } from '../call/input-digest.ts';
-import { keyPrefixes } from '../call/made-keys.ts';
+import type { OperationVersions, StoredResponse } from '../call/operation-versions.ts';
+import { traitsOf } from '../context/identity.ts';
 import { isDeclaredError } from '../contract/declared-error.ts';
 import type { Writer } from '../database/session.ts';
 import { FlotillaError, isFlotillaError } from '../errors/flotilla-error.ts';
@@ -9,23 +10,27 @@ import type { Host } from '../host/host.ts';
 import { InFlight } from '../host/in-flight.ts';
 import {
 	checkSameInput,
+	recordIn,
 	recordOfError,
 	recordOfResult,
 	responseOf,
 	succeeded,
-	unauthenticated,
+	unrecorded,
 } from './command-record.ts';
 import { checkMayBegin, checkSameResult, type Handler, runHandler } from './command-rules.ts';
 import { DeferredResults, resultDeferred } from './deferred-results.ts';
 import { commandKey, keptUntilMs } from './idempotency-key.ts';
-import type { IdempotencyRecord, RecordKey } from './idempotency-store.ts';
+import type { IdempotencyRecord } from './idempotency-record.ts';
+import { type CommandForms, compareInputs } from './idempotency-record.ts';
+import type { RecordKey } from './idempotency-store.ts';
 import { ended, follow, InFlightCommand, isCancelled } from './in-flight-command.ts';
 import type { Idempotency, TransactionOptions, UnitOfWork } from './unit-of-work.ts';
 
 /** The idempotency data of one run of a command. */
 interface CommandRun {
 	readonly key: RecordKey;
-	readonly inputDigest: string;
+	readonly command: CommandForms;
+	readonly versions: OperationVersions | undefined;
 	readonly expiresAtMs: number;
 	/** The record that decides the response instead of the handler: that of an earlier run, or of a delegation. */
 	recorded: IdempotencyRecord | undefined;
@@ -40,12 +45,15 @@ interface CommandRun {
 export class CommandRunner {
 	readonly #unit: UnitOfWork;
 	readonly #host: Host;
+	readonly #versions: ReadonlyMap<string, OperationVersions>;
 	readonly #inFlight = new InFlight<string, InFlightCommand>();
 	readonly #runs = new WeakMap<CallContext, CommandRun>();
 	/** The responses of delegated commands. */
 	readonly deferredResults: DeferredResults;
 
-	constructor(unit: UnitOfWork, host: Host) {
+	/** @param versions By the name of the operation. */
+	constructor(unit: UnitOfWork, host: Host, versions: ReadonlyMap<string, OperationVersions>) {
+		this.#versions = versions;
 		this.#unit = unit;
 		this.#host = host;
 		this.deferredResults = new DeferredResults(host.clock, unit.database.shared, (key) =>
@@ -60,6 +68,29 @@ export class CommandRunner {
 				? runHandler(handler, input, call)
 				: this.#runOnce(handler, input, call);
 		return this.#unit.replicaReads?.command(run) ?? run;
+	}
+
+	/** See `LocalOperation.hasRecord`. */
+	readonly hasRecord = async (call: CallContext): Promise<boolean> => {
+		const { key, command } = this.#newRun(call);
+		if (this.#inFlight.get(idOf(key, call)) !== undefined) return true;
+		const record = await this.#unit.find(key, call);
+		return record !== undefined && compareInputs(command, record) !== 'other';
+	};
+
+	/** The command of a call, in its current version and in the one in which it was sent. */
+	formsOf(call: CallContext): CommandForms {
+		const { operation, sent, forwarding } = call;
+		const { crypto } = this.#host;
+		return {
+			inputDigest: digestOf(sent.input, call, crypto),
+			version: operation.version,
+			since: this.#versions.get(operation.name)?.since ?? operation.version,
+			older: forwarding && {
+				version: forwarding.version,
+				inputDigest: digestOf(forwarding.sent.input, call, crypto),
+			},
+		};
 	}
 
 	/** Implements `tx` of the environment: the one transaction of the running command. */
@@ -78,7 +109,7 @@ export class CommandRunner {
 	 */
 	async delegate(call: CallContext, work: (t: Writer) => Promise<void>): Promise<void> {
 		const run = this.#runs.get(call) as CommandRun;
-		const placeholder = { inputDigest: run.inputDigest, outcome: resultDeferred, value: undefined };
+		const placeholder = recordOf(run, { outcome: resultDeferred, value: undefined });
 		await this.#transact(call, recording(run, placeholder), work, {});
 		run.recorded = placeholder;
 		call.command?.on('delegate');
@@ -106,9 +137,9 @@ export class CommandRunner {
 	/** Runs a command, or waits for one in flight that has the same key. */
 	async #runOnce(handler: Handler, input: never, call: CallContext): Promise<unknown> {
 		const run = this.#newRun(call);
-		const { key, inputDigest } = run;
-		// Parts of two transactions are two runs: one may commit and the other not.
-		const id = `${key.scope} ${key.key} ${call.branch?.transaction ?? ''}`;
+		const { older } = run.command;
+		const inputDigest = older ? `${older.version} ${older.inputDigest}` : run.command.inputDigest;
+		const id = idOf(run.key, call);
 		for (;;) {
 			const leader = this.#inFlight.get(id);
 			if (leader === undefined || isCancelled(leader.call)) break;
@@ -138,23 +169,23 @@ export class CommandRunner {
 
 	#newRun(call: CallContext): CommandRun {
 		const { clock, crypto } = this.#host;
-		const key = call.idempotencyKey;
-		const expiresAtMs = keptUntilMs(key, clock.wallMs(), call.operation, this.#unit.limits);
-		const inputDigest = digestOf(call.sent.input, key, crypto);
+		const expiresAtMs = keptUntilMs(call, clock.wallMs(), this.#unit.limits);
+		const command = this.formsOf(call);
 		return {
-			key: commandKey(call, inputDigest, crypto),
-			inputDigest,
+			key: commandKey(call, command, crypto),
+			command,
+			versions: this.#versions.get(call.operation.name),
 			expiresAtMs,
 			recorded: undefined,
 			result: undefined,
 		};
 	}
 
-	/** Serves a caller whose token has expired. Others must not wait for this call, because it never runs. */
+	/** Serves a call with `onlyRecorded`. Others must not wait for this call, because it never runs. */
 	async #replayOnly(call: CallContext, run: CommandRun): Promise<unknown> {
 		const recorded = await this.#unit.find(run.key, call);
 		if (recorded !== undefined) return this.#replay(call, run, recorded);
-		throw unauthenticated(call, 'The token has expired, and the command has no response yet.');
+		throw unrecorded(call);
 	}
 
 	async #lead(
@@ -203,7 +234,7 @@ export class CommandRunner {
 		if (!isDeclaredError(error) || error.operation !== call.operation.address) throw error;
 		// Other branches of the handler may continue while the record is written.
 		if (call.command !== undefined) call.command.failedWith = error.effect;
-		const record = recordOfError(call, run.inputDigest, error);
+		const record = recordOf(run, recordOfError(call, error));
 		const outcome = await this.#unit.transaction(call, recording(run, record), () => {});
 		if ('recorded' in outcome) return this.#replay(call, run, outcome.recorded);
 		throw error;
@@ -211,18 +242,29 @@ export class CommandRunner {
 
 	/** Returns the recorded result, or throws the recorded error. Waits if the command was delegated. */
 	async #replay(call: CallContext, run: CommandRun, recorded: IdempotencyRecord): Promise<unknown> {
-		checkSameInput(call, recorded, run.inputDigest);
-		if (recorded.outcome !== resultDeferred) return responseOf(call, recorded, 'record');
-		// A job needs no result. The report makes its dispatcher call again, if the job must wait for the saga.
-		if (call.idempotencyKey.startsWith(keyPrefixes.job)) {
-			call.job?.report({ isSagaRunning: true });
-			return responseOf(call, { ...recorded, outcome: succeeded }, 'record');
+		const { command } = run;
+		const replay = { command, source: 'record' } as const;
+		checkSameInput(call, recorded, command);
+		if (recorded.outcome !== resultDeferred) return responseOf(call, recorded, replay);
+		if (!traitsOf(call.origin).awaitsResult) {
+			// The report makes the caller ask again, if it must know when the work has ended.
+			call.supervisor?.report({ isDelegated: true });
+			return responseOf(call, { ...recorded, outcome: succeeded }, replay);
 		}
-		const source = call.command?.state === 'delegated' ? 'saga' : 'record';
+		const source = call.command?.state === 'delegated' ? 'delegate' : 'record';
 		const final = await this.deferredResults.wait(run.key, call);
-		checkSameInput(call, final, run.inputDigest);
-		return responseOf(call, final, source);
+		checkSameInput(call, final, command);
+		return responseOf(call, final, { command, source });
 	}
+}
+
+/** Parts of two transactions are two runs: one may commit and the other not. */
+function idOf({ scope, key }: RecordKey, { branch }: CallContext): string {
+	return `${scope} ${key} ${branch?.transaction ?? ''}`;
+}
+
+function recordOf({ command, versions }: CommandRun, response: StoredResponse): IdempotencyRecord {
+	return recordIn(command, response, versions);
 }
 
 /** Runs a transaction, and keeps the state of its command in step with it. */
@@ -238,6 +280,7 @@ async function asTransactionOf<T>(command: CommandLife, begin: () => Promise<T>)
 		// A connection that is lost during COMMIT leaves the command pending.
 		if (isFlotillaError(error) && error.effect === 'unknown') throw error;
 		command.on('rollBack');
+		command.rolledBackBy = error;
 		command.checkedOutput = undefined;
 		throw error;
 	}
@@ -248,17 +291,17 @@ class RecordingResult<T> implements Idempotency<T> {
 	readonly key: RecordKey;
 	readonly expiresAtMs: number;
 	readonly #call: CallContext;
-	readonly #inputDigest: string;
+	readonly #run: CommandRun;
 
-	constructor(call: CallContext, { key, inputDigest, expiresAtMs }: CommandRun) {
-		this.key = key;
-		this.expiresAtMs = expiresAtMs;
+	constructor(call: CallContext, run: CommandRun) {
+		this.key = run.key;
+		this.expiresAtMs = run.expiresAtMs;
 		this.#call = call;
-		this.#inputDigest = inputDigest;
+		this.#run = run;
 	}
 
-	record(result: T): IdempotencyRecord | Promise<IdempotencyRecord> {
-		return recordOfResult(this.#call, this.#inputDigest, result);
+	async record(result: T): Promise<IdempotencyRecord> {
+		return recordOf(this.#run, await recordOfResult(this.#call, result));
 	}
 }
 

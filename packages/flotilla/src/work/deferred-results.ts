@@ -3,22 +3,17 @@ import { databaseLimits } from '../database/limits.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import type { Clock } from '../host/clock.ts';
 import { InFlight } from '../host/in-flight.ts';
-import type { IdempotencyRecord, RecordKey } from './idempotency-store.ts';
+import type { IdempotencyRecord } from './idempotency-record.ts';
+import type { RecordKey } from './idempotency-store.ts';
 import { workLimits } from './limits.ts';
 
-/** The outcome of a command whose result comes from a saga, until the saga ends. */
+/** The outcome of a command whose result comes from stored work, until that ends. */
 export const resultDeferred = 'answered-later';
-
-/** The outcome of a command whose saga was compensated without a declared error. Its value is the reason. */
-export const compensated = 'saga-undone';
-
-/** The same for a saga that an operator has terminated. */
-export const terminated = 'saga-terminated';
 
 /** Why a wait is over: the response is there, it may be, or this process is stopping. */
 type Wake = IdempotencyRecord | 'recheck' | 'leave';
 
-/** Lets commands wait for the results of sagas, in this process or in another one. */
+/** Lets commands wait for their deferred results, in this process or in another one. */
 export class DeferredResults {
 	readonly #clock: Clock;
 	readonly #everyMs: number;
@@ -42,12 +37,12 @@ export class DeferredResults {
 		for (const wake of this.#waiting.get(key) ?? []) wake(record ?? 'recheck', scope);
 	}
 
-	/** Lets all callers read their records: an operator may have ended their sagas. */
+	/** Lets all callers read their records: an operator may have ended their work. */
 	recheckAll(): void {
 		for (const wakes of this.#waiting.values()) for (const wake of wakes) wake('recheck');
 	}
 
-	/** Releases all callers: this process is stopping, and their sagas resume elsewhere or later. */
+	/** Releases all callers: this process is stopping, and their work resumes elsewhere or later. */
 	leave(): void {
 		for (const wakes of this.#waiting.values()) for (const wake of wakes) wake('leave');
 	}

@@ -67,9 +67,12 @@ async function openShop(opened: AsyncDisposableStack, buy: Buy, options?: Option
 
 const notText = 7 as never;
 
+function bug(): never {
+	throw new Error('a bug');
+}
+
 /** Ways to fail with an error that names the command itself, and that change nothing. */
 const failures: Readonly<Record<string, readonly [ErrorCode, Buy]>> = {
-	'an invalid output': ['FLOTILLA_OUTPUT_INVALID', async () => notText],
 	'an invalid result of tx': ['FLOTILLA_OUTPUT_INVALID', ({ tx }) => tx(() => notText)],
 	'a tx without a result': [
 		'FLOTILLA_TX_RESULT_MISMATCH',
@@ -77,8 +80,9 @@ const failures: Readonly<Record<string, readonly [ErrorCode, Buy]>> = {
 	],
 	'a response that is too long': [
 		'FLOTILLA_OUTPUT_INVALID',
-		async () => 'x'.repeat(formatLimits.responseLength),
+		({ tx }) => tx(() => 'x'.repeat(formatLimits.responseLength)),
 	],
+	'a bug in tx': ['FLOTILLA_HANDLER_FAILED', ({ tx }) => tx(bug)],
 	'a failed recursive call': [
 		'FLOTILLA_INPUT_INVALID',
 		({ call }) => call.shop.buy({ item: notText }),
@@ -86,14 +90,37 @@ const failures: Readonly<Record<string, readonly [ErrorCode, Buy]>> = {
 };
 
 for (const [name, [code, fail]] of Object.entries(failures)) {
-	test(`${name} has the effect 'none' only if the handler has called no command`, async () => {
+	test(`${name} has the effect 'none' only if the handler has awaited nothing before`, async () => {
 		await using opened = new AsyncDisposableStack();
 		const buy = await openShop(opened, async (environment, item) => {
 			if (item === 'paid') await environment.call.bank.charge();
+			if (item === 'fetched') await setImmediate();
 			return fail(environment, item);
 		});
 		await assert.rejects(buy('free'), { code, effect: 'none' });
 		await assert.rejects(buy('paid'), { code, effect: 'unknown' });
+		await assert.rejects(buy('fetched'), { code, effect: 'unknown' });
+	});
+}
+
+/** Ways to fail after code that the platform cannot see into. */
+const unseen: Readonly<Record<string, Buy>> = {
+	'a bug': bug,
+	'a bug after an await': () => setImmediate().then(bug),
+	'a bug after a query': ({ call }) => call.bank.try.check().then(bug),
+	'an error of the platform that the handler throws': async () => {
+		await setImmediate();
+		throw new FlotillaError('FLOTILLA_UNAVAILABLE', 'The provider is down.');
+	},
+	'an invalid output': async () => notText,
+	'a response that is too long': async () => 'x'.repeat(formatLimits.responseLength),
+};
+
+for (const [name, fail] of Object.entries(unseen)) {
+	test(`${name} outside of tx has the effect 'unknown'`, async () => {
+		await using opened = new AsyncDisposableStack();
+		const buy = await openShop(opened, fail);
+		await assert.rejects(buy(), { effect: 'unknown' });
 	});
 }
 

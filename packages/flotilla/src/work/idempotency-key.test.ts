@@ -4,7 +4,6 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { z } from 'zod';
-import { keyPrefixes } from '../call/made-keys.ts';
 import type { Priority } from '../context/context.ts';
 import { contract } from '../contract/contract.ts';
 import { run } from '../run/run.ts';
@@ -59,6 +58,7 @@ async function openBooks() {
 		closeBelow: async (priority: Priority, key: { idempotencyKey: string }) =>
 			calls?.invoke(Books.operations.get('close') ?? assert.fail(), november, {
 				...key,
+				origin: { kind: 'service' },
 				principal: { ...ada, tenant: 'acme' },
 				remote: { peer: 'office', depth: 1, priority },
 			}),
@@ -94,16 +94,18 @@ test('a record from before tenants counted is neither replayed to a tenant nor r
 
 test('a job finds the record of the command that it called before tenants counted, and a client does not', async () => {
 	await using desk = await openBooks();
-	const key = { idempotencyKey: `${keyPrefixes.innerOfProtected}1` };
+	const key = { idempotencyKey: '1' };
 	const first = await desk.in().close(november, key);
 	await desk.in().forgetVersions();
 	assert.deepEqual(await desk.closeBelow('background', key), first);
 	await assert.rejects(desk.closeBelow('normal', key), { effect: 'unknown' });
 });
 
-test('a tenant cannot use the key of a job, which counts in all tenants', async () => {
+test('no caller can use a key like those of the platform', async () => {
 	await using desk = await openBooks();
-	await assert.rejects(desk.in('acme').close(november, { idempotencyKey: `${keyPrefixes.job}1` }), {
-		code: 'FLOTILLA_IDEMPOTENCY_KEY_INVALID',
-	});
+	for (const tenant of ['acme', undefined]) {
+		await assert.rejects(desk.in(tenant).close(november, { idempotencyKey: 'flotilla:job:1' }), {
+			code: 'FLOTILLA_IDEMPOTENCY_KEY_INVALID',
+		});
+	}
 });

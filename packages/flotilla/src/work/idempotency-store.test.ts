@@ -6,13 +6,8 @@ import { test } from 'node:test';
 import { migrate } from '../database/migrate.ts';
 import type { Database } from '../host/database.ts';
 import { nodeHost } from '../node/node-host.ts';
-import {
-	findRecord,
-	idempotencyMigrations,
-	insertOnlyRecord,
-	insertRecord,
-	sweepRecords,
-} from './idempotency-store.ts';
+import { idempotencyMigrations } from './idempotency-migrations.ts';
+import { findRecord, insertOnlyRecord, insertRecord, sweepRecords } from './idempotency-store.ts';
 import { workLimits } from './limits.ts';
 
 const key = { scope: 's', key: 'k' };

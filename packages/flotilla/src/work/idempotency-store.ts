@@ -1,47 +1,16 @@
 import { batched, rowSource } from '../database/batched-rows.ts';
 import { issue } from '../database/issue.ts';
-import type { Migration } from '../database/migration.ts';
 import { setBased } from '../database/set-based.ts';
 import { type Sql, sql } from '../database/sql.ts';
 import type { BatchKind, SqlRow, SqlSession } from '../host/database.ts';
+import { type CommandForms, compareInputs, type IdempotencyRecord } from './idempotency-record.ts';
 import { workLimits } from './limits.ts';
-
-/**
- * The idempotency table. A record commits together with the effect of its work, so work with the same
- * scope and key takes effect once. It serves commands, whose results are returned again, and delivered
- * events.
- */
-const tableMigration: Migration = {
-	name: 'flotilla-0001-once',
-	sql: `
-create table flotilla_once (
-	scope text not null,
-	key text not null,
-	input_digest text not null,
-	outcome text not null,
-	value text not null,
-	expires_at_ms bigint not null,
-	primary key (scope, key)
-);
-create index flotilla_once_by_expiry on flotilla_once (expires_at_ms);
-`,
-};
 
 /**
  * Distinguishes records whose scope names the tenant of their caller, if it has one, from those of earlier releases, which
  * have no version.
  */
 const scopeVersion = sql`2`;
-
-const scopeVersionMigration: Migration = {
-	name: 'flotilla-0001-once-scope-version',
-	sql: 'alter table flotilla_once add column scope_version bigint;',
-};
-
-export const idempotencyMigrations: readonly Migration[] = [tableMigration, scopeVersionMigration];
-
-/** Separates digest and saga in a record key such as `DIGEST saga trips/ID`. Such a record is kept until its saga ends. */
-export const sagaMarker = ' saga ';
 
 /** Identifies work that must take effect once. */
 export interface RecordKey {
@@ -53,6 +22,8 @@ export interface RecordKey {
 	 * that were in flight.
 	 */
 	readonly untilSwept?: boolean;
+	/** See `WorkOrigin.holder`. */
+	readonly holder?: string | undefined;
 	/**
 	 * For a signed-in caller, when guests may send the same command: where its record is if the caller was a
 	 * guest on an earlier attempt.
@@ -70,8 +41,8 @@ export interface RecordKey {
 /** Another place where the record of a command may be. */
 interface OtherScope {
 	readonly scope: string;
-	/** Only a record of this input counts; `undefined` accepts any. */
-	readonly inputDigest: string | undefined;
+	/** A record of another input does not count; `undefined` accepts any. */
+	readonly command: CommandForms | undefined;
 }
 
 /** The outcome of a record that does not say in which tenant its command ran. It is never stored. */
@@ -82,15 +53,6 @@ export const signedIn = 'signed-in';
 
 /** The outcome of a record whose result was erased with a person. Its value is the effect of the command. */
 export const wasErased = 'was-erased';
-
-export interface IdempotencyRecord {
-	/** A digest of the input, which detects a key that is reused for another input; empty for events. */
-	readonly inputDigest: string;
-	/** `seen` for events, `answer` or `signed-in` for commands, or the code of a declared error. */
-	readonly outcome: string;
-	/** The result, or the data of the error, in wire form. */
-	readonly value: unknown;
-}
 
 /** Reads a record; `undefined` when there is none or it has expired. */
 export async function findRecord(
@@ -104,7 +66,7 @@ export async function findRecord(
 			? sql`in (${scope}, ${asGuest?.scope ?? scope}, ${beforeTenants?.scope ?? scope})`
 			: sql`= ${scope}`;
 	const { rows } = await session.query(sql`
-		select scope, scope_version, input_digest, outcome, value from flotilla_once
+		select scope, scope_version, input_digest, outcome, value, version, since_version, older from flotilla_once
 		where scope ${scopes} and key = ${key}
 			and expires_at_ms >= ${untilSwept ? 0 : nowMs}`);
 	const own = rows.find((row) => row.scope === scope);
@@ -114,18 +76,23 @@ export async function findRecord(
 	const older = rows.find((row) => isIn(beforeTenants, row) && row.scope_version === null);
 	if (older === undefined) return undefined;
 	if (beforeTenants?.isOwn) return recordOf(older);
-	return { inputDigest: String(older.input_digest), outcome: ofUnknownTenant, value: undefined };
+	return { ...recordOf(older), outcome: ofUnknownTenant, value: undefined };
 }
 
-function isIn(other: OtherScope | undefined, { scope, input_digest }: SqlRow): boolean {
-	return scope === other?.scope && input_digest === (other?.inputDigest ?? input_digest);
+function isIn(other: OtherScope | undefined, row: SqlRow): boolean {
+	if (other === undefined || row.scope !== other.scope) return false;
+	return other.command === undefined || compareInputs(other.command, recordOf(row)) !== 'other';
 }
 
-function recordOf({ input_digest, outcome, value }: SqlRow): IdempotencyRecord {
+function recordOf(row: SqlRow): IdempotencyRecord {
+	const { input_digest, outcome, value, version, since_version: since, older } = row;
 	return {
 		inputDigest: String(input_digest),
 		outcome: String(outcome),
 		value: value === '' ? undefined : JSON.parse(String(value)),
+		...(Number(version) !== 1 && { version: Number(version) }),
+		...(since !== null && { since: Number(since) }),
+		...(older !== null && { older: JSON.parse(String(older)) }),
 	};
 }
 
@@ -155,7 +122,7 @@ export async function insertRecord(
 	return changes > 0;
 }
 
-/** Gives a command the final record of its saga. */
+/** Gives a delegated command its final record. */
 export function replaceRecord(
 	session: SqlSession,
 	key: RecordKey,
@@ -193,28 +160,49 @@ interface RecordRow {
 	readonly outcome: string;
 	readonly result: string;
 	readonly expiry: number;
+	readonly version: number;
+	readonly since: number | undefined;
+	readonly older: string | undefined;
+	readonly holder: string | undefined;
 }
 
 function rowOf(
-	{ scope, key }: RecordKey,
-	{ inputDigest, outcome, value }: IdempotencyRecord,
+	{ scope, key, holder }: RecordKey,
+	{ inputDigest: digest, outcome, value, version = 1, since, older }: IdempotencyRecord,
 	expiry: number,
 ): RecordRow {
-	return { scope, key, digest: inputDigest, outcome, result: JSON.stringify(value) ?? '', expiry };
+	return {
+		scope,
+		key,
+		digest,
+		outcome,
+		result: JSON.stringify(value) ?? '',
+		expiry,
+		version,
+		since: since === version ? undefined : since,
+		older: older && JSON.stringify(older),
+		holder,
+	};
 }
 
+const intoRecords = sql`
+	insert into flotilla_once (scope, scope_version, key, input_digest, outcome, value, expires_at_ms,
+		version, since_version, older, holder)`;
+
 /** The statement up to the new expiry time of an existing record. */
-function insertion({ scope, key, digest, outcome, result, expiry }: RecordRow): Sql {
+function insertion(row: RecordRow): Sql {
 	return sql`
-		insert into flotilla_once (scope, scope_version, key, input_digest, outcome, value, expires_at_ms)
-		values (${scope}, ${scopeVersion}, ${key}, ${digest}, ${outcome}, ${result}, ${expiry})
+		${intoRecords}
+		values (${row.scope}, ${scopeVersion}, ${row.key}, ${row.digest}, ${row.outcome}, ${row.result}, ${row.expiry},
+			${row.version}, ${row.since}, ${row.older}, ${row.holder})
 		${replacing}`;
 }
 
 const replacing = sql`
 	on conflict (scope, key) do update set scope_version = excluded.scope_version,
-		input_digest = excluded.input_digest,
-		outcome = excluded.outcome, value = excluded.value, expires_at_ms =`;
+		input_digest = excluded.input_digest, outcome = excluded.outcome, value = excluded.value,
+		version = excluded.version, since_version = excluded.since_version, older = excluded.older,
+		holder = excluded.holder, expires_at_ms =`;
 
 const recordRows = rowSource<RecordRow>({
 	scope: 'text',
@@ -223,6 +211,10 @@ const recordRows = rowSource<RecordRow>({
 	outcome: 'text',
 	result: 'text',
 	expiry: 'bigint',
+	version: 'bigint',
+	since: 'bigint',
+	older: 'text',
+	holder: 'text',
 });
 
 /** The primary key proves that the records of a batch are new. */
@@ -230,8 +222,9 @@ const newRecords: BatchKind<RecordRow> = {
 	// Mentions have a foreign key.
 	tables: ['flotilla_once', 'flotilla_mentions'],
 	write: (rows, dialect) => sql`
-		insert into flotilla_once (scope, scope_version, key, input_digest, outcome, value, expires_at_ms)
-		select scope, ${scopeVersion}, key, digest, outcome, result, expiry from ${recordRows(rows, dialect)}`,
+		${intoRecords}
+		select scope, ${scopeVersion}, key, digest, outcome, result, expiry, version, since, older, holder
+		from ${recordRows(rows, dialect)}`,
 };
 
 const finalRecords: BatchKind<RecordRow> = {
@@ -248,23 +241,24 @@ const finalRecords: BatchKind<RecordRow> = {
 export async function claimFromGuests(
 	session: SqlSession,
 	recordKey: RecordKey,
-	inputDigest: string,
+	record: IdempotencyRecord,
 	times: RecordTimes,
 ): Promise<boolean> {
-	const { key, asGuest, untilSwept = false } = recordKey;
+	const { key, asGuest, untilSwept = false, holder } = recordKey;
 	if (asGuest === undefined) return true;
-	const claim = { inputDigest, outcome: signedIn, value: undefined };
-	const ofGuests = { scope: asGuest.scope, key, untilSwept };
+	const older = record.older && { ...record.older, response: undefined };
+	const claim = { ...record, older, outcome: signedIn, value: undefined };
+	const ofGuests = { scope: asGuest.scope, key, untilSwept, holder };
 	if (await insertRecord(session, ofGuests, claim, { ...times, isExpectedNew: true })) return true;
 	return (await findRecord(session, recordKey, times.nowMs)) === undefined;
 }
 
-/** Deletes some expired records that no saga needs, and returns their number. */
+/** Deletes some expired records without a holder, and returns their number. */
 export async function sweepRecords(session: SqlSession, nowMs: number): Promise<number> {
 	const { changes } = await session.query(sql`
 		delete from flotilla_once where (scope, key) in (
 			select scope, key from flotilla_once
-			where expires_at_ms < ${nowMs} and key not like ${`%${sagaMarker}%`}
+			where expires_at_ms < ${nowMs} and holder is null
 			limit ${workLimits.sweepBatchSize})`);
 	return changes;
 }
@@ -278,7 +272,7 @@ export async function eraseResults(session: SqlSession, keys: Sql): Promise<void
 	await session.query(
 		setBased(sql`
 		update flotilla_once
-		set outcome = ${wasErased}, value = case when outcome = 'answer' then '"done"' else '"none"' end
+		set outcome = ${wasErased}, older = null, value = case when outcome = 'answer' then '"done"' else '"none"' end
 		where (scope, key) in (${keys}) and value not in ('', '{}') and outcome <> ${wasErased}`),
 	);
 }

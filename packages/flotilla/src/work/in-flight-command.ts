@@ -31,7 +31,7 @@ export async function ended({ call: { cancellation }, response }: InFlightComman
 /** Gives a call the response of the leader. Rejects when the leader is cancelled, because its handler may never end. */
 export async function follow(
 	{ call: leader, response }: InFlightCommand,
-	{ command }: CallContext,
+	{ command, forwarding }: CallContext,
 ): Promise<unknown> {
 	const cancelled = Promise.withResolvers<never>();
 	const stopWaiting = (reason: FlotillaError): void => cancelled.reject(reason);
@@ -40,6 +40,7 @@ export async function follow(
 		return await Promise.race([response, cancelled.promise]);
 	} finally {
 		leader.cancellation.unsubscribe(stopWaiting);
+		if (forwarding !== undefined) forwarding.replayed = leader.forwarding?.replayed;
 		// The command has the same effect as the leader, even if the response is an error.
 		if (!isCancelled(leader) && command !== undefined && leader.command !== undefined) {
 			command.adopt(leader.command.effect);

@@ -2,11 +2,10 @@ import { databaseLimits } from '../database/limits.ts';
 import { BackgroundTask } from '../host/background-task.ts';
 import type { Host } from '../host/host.ts';
 import type { Telemetry } from '../telemetry/telemetry.ts';
-import type { Peers } from '../transport/discovery/peers.ts';
 import { sweepAttempts } from './attempt-store.ts';
+import { sweepHeldRecords } from './held-records.ts';
 import { sweepRecords } from './idempotency-store.ts';
 import { workLimits } from './limits.ts';
-import { sweepSagaRecords } from './saga-records.ts';
 import type { UnitOfWork } from './unit-of-work.ts';
 
 export interface RecordSweeperParts {
@@ -14,7 +13,6 @@ export interface RecordSweeperParts {
 	readonly units: ReadonlyMap<string, UnitOfWork>;
 	readonly host: Host;
 	readonly telemetry: Telemetry;
-	readonly peers: Pick<Peers, 'request'>;
 }
 
 /** Owns the idempotency records and the attempts of all services, and deletes expired ones. */
@@ -42,8 +40,8 @@ export class RecordSweeper {
 	}
 
 	async #sweep(): Promise<void> {
-		const { units, host, telemetry, peers } = this.#parts;
-		for (const [service, { database, expiry }] of units) {
+		const { units, host, telemetry } = this.#parts;
+		for (const [service, { database, expiry, livingHolders }] of units) {
 			const nowMs = expiry.nowMs();
 			if (host.clock.wallMs() - nowMs > databaseLimits.clockJumpMs) {
 				telemetry.log('warn', 'the clock has jumped forward by more than a day', { service });
@@ -57,7 +55,7 @@ export class RecordSweeper {
 					});
 				} while (swept === workLimits.sweepBatchSize && this.#task.isActive);
 				do {
-					swept = await sweepSagaRecords(database, nowMs, peers);
+					swept = await sweepHeldRecords(database, nowMs, livingHolders);
 				} while (swept === workLimits.sweepBatchSize && this.#task.isActive);
 			} catch (error) {
 				const fields = { service, error: String(error) };

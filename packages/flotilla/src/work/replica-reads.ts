@@ -44,7 +44,7 @@ export class ReplicaReads {
 		return this.#replica.snapshot(work, { atLeast, saw });
 	}
 
-	/** Wraps a whole command, because its result may also come from an earlier attempt, a concurrent one, or a saga. */
+	/** Wraps a whole command, because its result may also come from an earlier attempt, a concurrent one, or stored work. */
 	command(run: Handler): Handler {
 		return (input, call: CallContext) =>
 			this.#observed(

@@ -7,12 +7,8 @@ import type { SqlSession } from '../host/database.ts';
 import type { Host } from '../host/host.ts';
 import { checkSameInput, recordOfResult, responseOf } from './command-record.ts';
 import { commandKey, keptUntilMs } from './idempotency-key.ts';
-import {
-	type IdempotencyRecord,
-	insertRecord,
-	type RecordKey,
-	replaceRecord,
-} from './idempotency-store.ts';
+import type { CommandForms, IdempotencyRecord } from './idempotency-record.ts';
+import { insertRecord, type RecordKey, replaceRecord } from './idempotency-store.ts';
 import type { UnitOfWork } from './unit-of-work.ts';
 
 /** The outcome of a request that has left, or is about to, and has no response yet. */
@@ -37,18 +33,27 @@ export class SentCommand {
 	readonly #call: CallContext;
 	readonly #unit: UnitOfWork;
 	readonly #key: RecordKey;
+	readonly #command: CommandForms;
 	readonly #claim: IdempotencyRecord;
 	readonly #expiresAtMs: number;
 
 	constructor(call: CallContext, unit: UnitOfWork, { clock, crypto }: Host) {
-		const { idempotencyKey, operation, operatorRetries } = call;
-		const inputDigest = digestOf(call.sent.input, idempotencyKey, crypto);
+		const {
+			operation: { version },
+			operatorRetries,
+		} = call;
+		const command = {
+			inputDigest: digestOf(call.sent.input, call, crypto),
+			version,
+			since: version,
+		};
 		const value: Claim = { call: call.id, operatorRetries };
 		this.#call = call;
 		this.#unit = unit;
-		this.#key = commandKey(call, inputDigest, crypto);
-		this.#claim = { inputDigest, outcome: inDoubt, value };
-		this.#expiresAtMs = keptUntilMs(idempotencyKey, clock.wallMs(), operation, unit.limits);
+		this.#key = commandKey(call, command, crypto);
+		this.#command = command;
+		this.#claim = { ...command, outcome: inDoubt, value };
+		this.#expiresAtMs = keptUntilMs(call, clock.wallMs(), unit.limits);
 	}
 
 	/**
@@ -60,8 +65,8 @@ export class SentCommand {
 		const call = this.#call;
 		const earlier = await this.#unit.find(this.#key, call);
 		if (earlier !== undefined && earlier.outcome !== inDoubt) {
-			checkSameInput(call, earlier, this.#claim.inputDigest);
-			return responseOf(call, earlier, 'record');
+			checkSameInput(call, earlier, this.#command);
+			return responseOf(call, earlier, { command: this.#command, source: 'record' });
 		}
 		const isFree =
 			earlier === undefined || (earlier.value as Claim).operatorRetries < call.operatorRetries;
@@ -78,7 +83,7 @@ export class SentCommand {
 	}
 
 	async #record(result: unknown): Promise<void> {
-		const record = await recordOfResult(this.#call, this.#claim.inputDigest, result);
+		const record = { ...this.#command, ...(await recordOfResult(this.#call, result)) };
 		await this.#transact(async (session) =>
 			replaceRecord(session, this.#key, record, this.#expiresAtMs),
 		);

@@ -14,7 +14,7 @@ import { FlotillaError, isFlotillaError } from '../errors/flotilla-error.ts';
 import { defaultLimits } from '../limits.ts';
 import { nodeHost } from '../node/node-host.ts';
 import { Telemetry } from '../telemetry/telemetry.ts';
-import { idempotencyMigrations } from './idempotency-store.ts';
+import { idempotencyMigrations } from './idempotency-migrations.ts';
 import { Quarantine } from './quarantine.ts';
 import { UnitOfWork } from './unit-of-work.ts';
 

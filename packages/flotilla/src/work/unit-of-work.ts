@@ -15,10 +15,11 @@ import type { Host } from '../host/host.ts';
 import type { Limits } from '../limits.ts';
 import type { Activity, Telemetry } from '../telemetry/telemetry.ts';
 import { AttemptLog } from './attempt-log.ts';
+import type { LivingHolders } from './held-records.ts';
+import type { IdempotencyRecord } from './idempotency-record.ts';
 import {
 	claimFromGuests,
 	findRecord,
-	type IdempotencyRecord,
 	insertOnlyRecord,
 	insertRecord,
 	type RecordKey,
@@ -93,6 +94,8 @@ export class UnitOfWork {
 	/** Takes the snapshots of `read`. The feature that keeps projections replaces it. */
 	snapshot: <T>(work: (session: SqlSession) => Promise<T>, request: SnapshotRequest) => Promise<T> =
 		(work, { take }) => take(work);
+	/** Decides about the expired records that have a holder. Set by the feature whose work holds records. */
+	livingHolders: LivingHolders = async (holders) => new Set(holders);
 	/** `undefined` for a database without a replica. */
 	readonly replicaReads: ReplicaReads | undefined;
 	/** The time by which idempotency records expire. */
@@ -317,7 +320,7 @@ async function recordResult<T>(
 	nowMs: number,
 ): Promise<void> {
 	const times = { nowMs, expiresAtMs };
-	if (!(await claimFromGuests(session, key, record.inputDigest, times))) {
+	if (!(await claimFromGuests(session, key, record, times))) {
 		const message = `A guest sent the command with the key '${key.key}' before.`;
 		throw new FlotillaError('FLOTILLA_DATABASE_CONTENTION', message);
 	}

@@ -135,7 +135,7 @@ export class GrpcHandler {
 		try {
 			input = inputOf(method, decodeMessage(request.type, message, method.decoding));
 		} catch (error) {
-			return pipeline.rejectInTurn(operation, admission, error);
+			input = await pipeline.rejectInTurn(operation, admission, error);
 		}
 		if (!operation.streaming) {
 			const result = await pipeline.invoke(operation, input, admission);
@@ -175,7 +175,7 @@ export class GrpcHandler {
 				: decodeMessage(request.type, bytes, method.decoding);
 			input = inputOf(method, message);
 		} catch (error) {
-			return pipeline.rejectInTurn(operation, admission, error);
+			input = await pipeline.rejectInTurn(operation, admission, error);
 		}
 		const encode = protocol.isJson ? jsonOf : messageOf;
 		if (!operation.streaming)

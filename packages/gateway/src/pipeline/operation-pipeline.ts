@@ -7,7 +7,7 @@ import type {
 	Operation,
 	TraceContext,
 } from 'flotilla/gateway';
-import { accountPathOf, admissionLimits, missingScope } from 'flotilla/gateway';
+import { accountPathOf, admissionLimits, isUnrecorded, missingScope } from 'flotilla/gateway';
 import type { CallOrigin, Fleet } from 'flotilla/run';
 import type { Credentials, Sender } from '../credentials/credentials.ts';
 import type { Verifier } from '../credentials/verifier.ts';
@@ -15,6 +15,7 @@ import { fixedLimits, type GatewayLimits } from '../limits.ts';
 import type { RateRecord, Rates } from '../rates/rates.ts';
 import type { Reachable } from '../reachable.ts';
 import { unauthenticated } from '../rejections.ts';
+import { UnknownFieldsError } from '../unknown-fields-error.ts';
 import { type Attempt, Attempts, accountDigest } from './attempts.ts';
 import { awaitOutcome, isPending, type OutcomeWait, outcomeWaitsOf } from './await-outcome.ts';
 import { type OpenStream, OpenStreams, type StreamReader } from './open-streams.ts';
@@ -122,9 +123,8 @@ export class OperationPipeline {
 		checkScope(auth, sender);
 		const { principal, expiresAtMs = Infinity, hasExpired = false } = sender ?? {};
 		request.record.payer = hasExpired ? undefined : principal;
-		// Only a command with a key can have a result from before its token expired.
-		const mayRepeat = recordsResults(operation) && request.idempotencyKey !== undefined;
-		if (hasExpired && !mayRepeat) unauthenticated('The bearer token has expired.');
+		if (hasExpired && !mayRepeat(operation, request))
+			unauthenticated('The bearer token has expired.');
 		// After the checks, so that a caller without the scope cannot use up the rate of the operation.
 		if (!rates.isEmpty) await rates.countCaller(operation, sender, request.record);
 		const turn = this.#awaitFirstTurn(operation, request, hasExpired);
@@ -159,9 +159,16 @@ export class OperationPipeline {
 	/**
 	 * Waits for a turn, and then throws the error of an input that cannot be parsed. A command with `awaitOutcome` has not
 	 * been queued yet, so a flood of malformed ones would otherwise bypass admission control.
+	 *
+	 * @returns The error instead, if the request may be a retry whose fields were known before. `invoke` takes it as the input.
 	 */
-	async rejectInTurn(operation: Reachable, { request }: Admission, error: unknown): Promise<never> {
+	async rejectInTurn(
+		operation: Reachable,
+		{ request }: Admission,
+		error: unknown,
+	): Promise<UnknownFieldsError> {
 		await this.awaitTurn(operation, request);
+		if (error instanceof UnknownFieldsError && mayRepeat(operation, request)) return error;
 		throw error;
 	}
 
@@ -213,9 +220,23 @@ export class OperationPipeline {
 	 *   `FLOTILLA_OVERLOADED`: there were too many attempts to sign in.
 	 */
 	invoke(operation: Operation, input: unknown, admission: Admission): Promise<unknown> {
+		if (input instanceof UnknownFieldsError)
+			return this.#replayOrThrow(operation, input, admission);
 		const wait = this.#outcomeWaits.get(operation);
 		if (wait === undefined || admission.hasExpired) return this.#call(operation, input, admission);
 		return this.#callAndWait(operation, input, admission, wait);
+	}
+
+	async #replayOrThrow(
+		operation: Operation,
+		invalidity: UnknownFieldsError,
+		admission: Admission,
+	): Promise<unknown> {
+		try {
+			return await this.#call(operation, invalidity.input, { ...admission, hasExpired: true });
+		} catch (error) {
+			throw isUnrecorded(error) ? invalidity : error;
+		}
 	}
 
 	#call(operation: Operation, input: unknown, admission: Admission): Promise<unknown> {
@@ -341,6 +362,11 @@ export function reachableOperations({ operations }: Contract): readonly Operatio
 /** Whether the results of an operation are recorded under idempotency keys. */
 export function recordsResults({ kind, idempotent }: Reachable): boolean {
 	return kind === 'command' && !idempotent;
+}
+
+/** Only a command with a key can have the result of an earlier attempt. */
+function mayRepeat(operation: Reachable, { idempotencyKey }: GatewayRequest): boolean {
+	return recordsResults(operation) && idempotencyKey !== undefined;
 }
 
 /** The account as the handler gets it. A schema may trim or normalise it, and each spelling would get its own guesses. */

@@ -1,5 +1,5 @@
 import { type App, isDeclaredError, type Service, sql } from 'flotilla';
-import { platformStates, type SqlRow, type SqlStatement } from 'flotilla/engine';
+import { lastingAddress, platformStates, type SqlRow, type SqlStatement } from 'flotilla/engine';
 import type { Operation } from 'flotilla/gateway';
 import { CRASH_HINT } from '../kernel/assertions.ts';
 import { getOrAdd } from '../kernel/collections.ts';
@@ -33,6 +33,8 @@ type Rows = (service: string, statement: SqlStatement) => readonly SqlRow[];
 /** Counts what one run has reached, and knows what it has not. */
 export class Coverage {
 	readonly #items = new Map<string, { kind: Kind; name: string; count: number; hint?: string }>();
+	/** The addresses of the operations, by those that sagas store. */
+	readonly #addresses = new Map<string, string>();
 	/** The services that have run a saga. */
 	readonly #sagas = new Set<string>();
 	/** The addresses of the handlers, and of the sagas, whose code has been searched for steps. */
@@ -45,6 +47,7 @@ export class Coverage {
 		this.#rows = rows;
 		for (const { contract } of services) {
 			for (const { address, errors } of contract.operations.values()) {
+				this.#addresses.set(lastingAddress(address), address);
 				this.#add('operation', address, 0);
 				for (const code of errors.keys()) this.#add('error', `${address}:${code}`, 0);
 			}
@@ -133,7 +136,10 @@ export class Coverage {
 	}
 
 	#addStep({ operation, step, state, is_undoable: isCompensable }: SqlRow): void {
-		const name = this.#nameOf(String(operation), String(step));
+		const name = this.#nameOf(
+			this.#addresses.get(String(operation)) ?? String(operation),
+			String(step),
+		);
 		this.#add('step', name, 1);
 		// The platform adds the compensation of a child saga, so the app need not reach it.
 		if (String(step).startsWith('child ') && !this.#items.has(`compensation ${name}`)) return;

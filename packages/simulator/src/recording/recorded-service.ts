@@ -1,5 +1,5 @@
 import type { App, Contract, Service } from 'flotilla';
-import type { currentContext } from 'flotilla/engine';
+import { type currentContext, lastingAddress, type WorkOrigin } from 'flotilla/engine';
 import { identityOf, type Operation } from 'flotilla/gateway';
 import type { Projection } from 'flotilla/projections';
 import { getOrAdd, mapped } from '../kernel/collections.ts';
@@ -19,7 +19,8 @@ interface Call {
 	readonly input: unknown;
 	readonly hasNewKey: boolean;
 	readonly idempotencyKey: string;
-	readonly saga: string | undefined;
+	readonly origin: WorkOrigin;
+	readonly command?: { readonly isJournaled: boolean } | undefined;
 	readonly id: string;
 	readonly signal: AbortSignal;
 }
@@ -136,10 +137,10 @@ class RecordedService {
 			const common = this.#common(address, call.input);
 			const caller = common.principal && identityOf(common.principal);
 			// Reading a key that the caller has not sent would draw one.
-			const key =
-				call.saga ?? (call.hasNewKey ? call.id : keyOf(address, caller, call.idempotencyKey));
+			const isSaga = call.command?.isJournaled === true;
+			const saga = isSaga ? call.origin.holder : undefined;
+			const key = saga ?? (call.hasNewKey ? call.id : keyOf(address, caller, call.idempotencyKey));
 			const run = { ...common, kind, name: address, key, operation, handler, call };
-			const isSaga = call.saga !== undefined;
 			const work = () => handler(input, call as never);
 			return this.#recording.run({ ...run, isSaga }, () =>
 				streaming ? recordedStream(work, this.#recording) : work(),
@@ -216,5 +217,5 @@ export function startNameOf(service: string): string {
 
 /** The `key` of the runs of a command that came with an idempotency key. @param caller See `identityOf`. */
 export function keyOf(address: string, caller: string | undefined, idempotencyKey: string): string {
-	return `${address} ${caller} ${idempotencyKey}`;
+	return `${lastingAddress(address)} ${caller} ${idempotencyKey}`;
 }

@@ -50,6 +50,8 @@ export class CallMonitor {
 	readonly #wrong: (message: string) => void;
 	readonly #questions = new Map<string, Question>();
 	readonly #runs = new Map<string, number>();
+	/** The major versions in which each service has had handlers. */
+	readonly #versions = new Map<string, Set<number>>();
 	readonly #exchanges = new Latest<Exchange>(EXCHANGES_KEPT);
 	/** By the error of the call. */
 	readonly #lastInputs = new Map<string, unknown>();
@@ -90,6 +92,8 @@ export class CallMonitor {
 
 	/** Wraps an app so that its handlers report their responses. `onRun` is called when one begins. */
 	watched(app: App, onRun?: () => void): App {
+		for (const { contract } of app.services)
+			getOrAdd(this.#versions, contract.name, () => new Set<number>()).add(contract.version);
 		return {
 			...app,
 			services: app.services.map((service) =>
@@ -183,8 +187,9 @@ export class CallMonitor {
 	}
 
 	#compare(operation: Operation, question: Question, input: unknown, result: unknown): void {
-		const { output, address, kind } = operation;
-		if (output === undefined) return;
+		const { output, address, kind, service } = operation;
+		// In the rollout of a major version, a response may be converted from that of the other one.
+		if (output === undefined || (this.#versions.get(service)?.size ?? 1) > 1) return;
 		const text = JSON.stringify(result);
 		if (question.results.has(text)) return;
 		for (const given of question.results) {

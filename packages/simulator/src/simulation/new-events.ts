@@ -1,4 +1,5 @@
 import type { App } from 'flotilla';
+import { lastingAddress } from 'flotilla/engine';
 import type { ReadRows } from '../kernel/assertions.ts';
 
 type Service = App['services'][number];
@@ -38,7 +39,7 @@ export class NewEvents {
 	check(rowsOf: (service: string) => ReadRows): void {
 		for (const { subscriber, emitter, event } of this.#subscriptions.values()) {
 			const records = rowsOf(subscriber)`
-				select key from flotilla_once where scope = ${`event ${event}`}`;
+				select key from flotilla_once where scope = ${`event ${lastingAddress(event)}`}`;
 			const seen = new Set(records.map(({ key }) => key));
 			const emitted = rowsOf(emitter)`
 				select id, ordering_key from flotilla_log where event = ${event} order by entry`;

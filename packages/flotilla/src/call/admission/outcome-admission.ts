@@ -18,7 +18,7 @@ export interface OutcomePlace {
 	withdraw(): void;
 }
 
-/** Admission control for the requests of one command that wait for its outcome, which events or a saga bring about. */
+/** Admission control for the requests of one command that wait for its outcome, which stored work brings about. */
 export class OutcomeAdmission {
 	readonly #clock: Clock;
 	readonly #limit: OutcomeLimit;

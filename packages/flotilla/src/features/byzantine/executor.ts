@@ -1,6 +1,7 @@
 import type { DeterministicMachine } from '@flotilla/protocols';
 import { errorMakers } from '../../call/error-makers.ts';
 import { digestOf } from '../../call/input-digest.ts';
+import { clientOrigin } from '../../context/identity.ts';
 import type { Operation } from '../../contract/compile-operations.ts';
 import { isDeclaredError } from '../../contract/declared-error.ts';
 import { copyJson, NotJson } from '../../contract/json-value.ts';
@@ -70,7 +71,11 @@ export class Executor implements DeterministicMachine {
 		if (operation?.kind === 'query') return this.#run(operation, input, member);
 		if (operation === undefined || typeof id !== 'string' || id === '') return failure('invalid');
 		const records = this.#records.get(member) ?? [];
-		const digest = digestOf(input, id, this.#parts.crypto).slice(0, 16);
+		const digest = digestOf(
+			input,
+			{ idempotencyKey: id, origin: clientOrigin },
+			this.#parts.crypto,
+		).slice(0, 16);
 		const [, firstDigest, first] = records.find(([known]) => known === id) ?? [];
 		if (first !== undefined) return firstDigest === digest ? first : failure('key-reused');
 		const outcome = this.#run(operation, input, member);

@@ -1,7 +1,7 @@
+import type { FailedWork } from '../../admin/failed-work.ts';
 import { type FailedWorkStores, failedWorkStores } from '../../admin/failed-work-store.ts';
 import { list, sql } from '../../database/sql.ts';
 import type { SqlRow } from '../../host/database.ts';
-import type { FailedWork } from '../../work/failed-work.ts';
 import type { Inbox } from './inbox.ts';
 
 /** The failed messages of inbound connectors for `flotilla work`, oldest first. @param connectors By name. */

@@ -1,3 +1,4 @@
+import { reportFailure } from '../../admin/failed-work.ts';
 import { backgroundContext } from '../../context/background.ts';
 import { servicePrincipal } from '../../context/tenant-ids.ts';
 import { TraceContext } from '../../context/trace-context.ts';
@@ -9,7 +10,6 @@ import type { BrokerMessage } from '../../host/broker.ts';
 import type { Database, SqlRow } from '../../host/database.ts';
 import type { Host } from '../../host/host.ts';
 import type { Telemetry } from '../../telemetry/telemetry.ts';
-import { reportFailure } from '../../work/failed-work.ts';
 import { workLimits } from '../../work/limits.ts';
 import type { UnitOfWork } from '../../work/unit-of-work.ts';
 import type { Emission } from '../events/emission.ts';

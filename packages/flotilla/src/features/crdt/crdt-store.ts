@@ -5,7 +5,7 @@ import {
 	type CrdtState,
 	dotStore,
 } from '@flotilla/protocols/crdt';
-import { CallContext } from '../../call/call-context.ts';
+import { CallContext, usingPlatform } from '../../call/call-context.ts';
 import type { Context } from '../../context/context.ts';
 import { currentContext } from '../../context/current.ts';
 import { hex } from '../../context/hex.ts';
@@ -76,8 +76,8 @@ export class CrdtStore implements CrdtReplica {
 	}
 
 	async write(path: CrdtPath, json: string | undefined): Promise<void> {
+		const context = usingPlatform(currentContext());
 		this.#checkOpen();
-		const context = currentContext();
 		const obstacle = obstacleTo(context);
 		if (obstacle !== undefined) {
 			const message = `${this.#subjectOf(path)} was not changed, because ${obstacle.reason}.`;

@@ -29,7 +29,8 @@ create table flotilla_event_names (kind text not null, name text not null, prima
 /** Shows whether any tenant has a stream: see `TenantIds`. */
 const tenantsIndex: Migration = {
 	name: 'flotilla-0063-streams-of-tenants',
-	sql: `create index flotilla_streams_of_tenants on flotilla_streams (stream)
+	transaction: false,
+	sql: `create index concurrently if not exists flotilla_streams_of_tenants on flotilla_streams (stream)
 	where replace(stream, '@tenant=', '') <> stream and substr(stream, length(stream) - 7) <> '@tenant=';`,
 };
 

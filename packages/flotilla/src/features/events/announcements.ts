@@ -1,4 +1,4 @@
-import { FlotillaError } from '../../errors/flotilla-error.ts';
+import { FlotillaError, isFlotillaError } from '../../errors/flotilla-error.ts';
 import { BackgroundTask } from '../../host/background-task.ts';
 import type { Host } from '../../host/host.ts';
 import type { Telemetry } from '../../telemetry/telemetry.ts';
@@ -31,7 +31,8 @@ export class Announcements {
 	/**
 	 * Resolves when the emitter has recorded the subscription.
 	 *
-	 * @throws {FlotillaError} `FLOTILLA_UNAVAILABLE`: this process stopped before.
+	 * @throws {FlotillaError} `FLOTILLA_UNAVAILABLE`: this process stopped before. `FLOTILLA_SERVICE_INVALID`: the
+	 *   emitter no longer sends these events in this version.
 	 */
 	announce(subscription: SubscribeMessage): Promise<void> {
 		const { subscriber, emitter } = subscription;
@@ -41,7 +42,7 @@ export class Announcements {
 				reject(new FlotillaError('FLOTILLA_UNAVAILABLE', message));
 			};
 			if (this.#closed) stopped();
-			else this.#taskOf(subscription, { recorded, stopped }).start();
+			else this.#taskOf(subscription, { recorded, stopped, reject }).start();
 		});
 	}
 
@@ -58,7 +59,15 @@ export class Announcements {
 
 	#taskOf(
 		subscription: SubscribeMessage,
-		{ recorded, stopped }: { readonly recorded?: () => void; readonly stopped?: () => void },
+		{
+			recorded,
+			stopped,
+			reject,
+		}: {
+			readonly recorded?: () => void;
+			readonly stopped?: () => void;
+			readonly reject?: (error: unknown) => void;
+		},
 	): BackgroundTask {
 		const { host, telemetry, notify } = this.#parts;
 		const { subscriber, emitter } = subscription;
@@ -67,6 +76,7 @@ export class Announcements {
 			intervalMs: eventLimits.subscriptionRenewIntervalMs,
 			run: () => notify(subscription).then(recorded),
 			onError: (error) => {
+				if (isFlotillaError(error, 'FLOTILLA_SERVICE_INVALID')) reject?.(error);
 				const fields = { service: subscriber, emitter, error: (error as Error).message };
 				telemetry.log('debug', 'an emitter has not recorded its subscriber yet', fields);
 				task.wakeIn(againAfterMs * (0.5 + host.random.next()));

@@ -2,9 +2,9 @@
 // start point become missed events. Their keys are parked, and a parked key delivers its missed events first.
 
 import { setBased } from '../../database/set-based.ts';
-import { list, sql } from '../../database/sql.ts';
+import { sql } from '../../database/sql.ts';
 import type { SqlSession } from '../../host/database.ts';
-import { newestPosition } from './log.ts';
+import { isOneOf, newestPosition } from './log.ts';
 import { lockReader } from './readers.ts';
 import { type Claim, claimShare } from './shares.ts';
 import { findStart, removeStartPoints } from './start-points.ts';
@@ -83,8 +83,8 @@ async function backfill(
 	await session.query(
 		setBased(sql`
 		insert into flotilla_missed (reader, ordering_key, position, event)
-		select ${reader}, ordering_key, position, event from flotilla_log as passed
-		where position > ${position} and event = ${event} and position < ${nextOfKey}
+		select ${reader}, ordering_key, position, cast(${event} as text) from flotilla_log as passed
+		where position > ${position} and ${isOneOf([event])} and position < ${nextOfKey}
 		on conflict do nothing`),
 	);
 	await session.query(
@@ -94,7 +94,7 @@ async function backfill(
 	const isOvertaken = sql`exists (
 		select 1 from flotilla_log as later
 		where later.ordering_key = passed.ordering_key and later.position > passed.position
-			and later.position < ${nextOfKey} and later.event in (${list(['', ...cursor.events])}))`;
+			and later.position < ${nextOfKey} and ${isOneOf(cursor.events)})`;
 	const { rows } = await session.query(sql`
 		select count(*) as missed, count(case when ${isOvertaken} then 1 end) as overtaken
 		from flotilla_missed as passed where ${isOurs}`);

@@ -1,19 +1,23 @@
+import { lastingAddress } from '../../context/identity.ts';
 import { BackgroundTask } from '../../host/background-task.ts';
 import type { Clock } from '../../host/clock.ts';
 import type { Database } from '../../host/database.ts';
 import { serviceName } from '../../host/registry.ts';
+import type { Service } from '../../service/service.ts';
 import type { Telemetry } from '../../telemetry/telemetry.ts';
 import type { Peers } from '../../transport/discovery/peers.ts';
 import { ofEvents } from '../../transport/mesh.ts';
 import { encodeEvent } from './event-messages.ts';
 import { eventLimits } from './limits.ts';
 import type { LogEvent } from './log.ts';
+import { inVersion, isIn } from './major-versions.ts';
 import { listReaders, type Reader, readersMessage } from './readers.ts';
 
 export interface BroadcasterParts {
 	/** The database of the emitting service. */
 	readonly database: Database;
 	readonly peers: Pick<Peers, 'broadcast' | 'instances' | 'mesh'>;
+	readonly emitter: Service;
 	readonly clock: Clock;
 	readonly telemetry: Telemetry;
 }
@@ -45,8 +49,8 @@ export class Broadcaster {
 
 	send(events: readonly LogEvent[]): void {
 		for (const event of events) {
-			for (const { reader, events: wanted } of this.#readers) {
-				if (wanted?.includes(event.event)) void this.#notify(reader, event);
+			for (const reader of this.#readers) {
+				if (reader.events?.includes(lastingAddress(event.event))) void this.#notify(reader, event);
 			}
 		}
 	}
@@ -70,8 +74,12 @@ export class Broadcaster {
 		for (const { reader } of this.#readers) void peers.instances?.service(reader).endpoints;
 	}
 
-	async #notify(subscriber: string, event: LogEvent): Promise<void> {
-		const { peers, telemetry } = this.#parts;
+	async #notify({ reader: subscriber, emitterVersion }: Reader, emitted: LogEvent): Promise<void> {
+		const { peers, telemetry, emitter } = this.#parts;
+		const event = isIn(emitterVersion, emitted)
+			? emitted
+			: await inVersion(emitterVersion, emitted, emitter).catch(() => undefined);
+		if (event === undefined) return countLost(telemetry, { event: emitted.event, subscriber }, 1);
 		if (peers.mesh?.denial(subscriber, serviceName(event.event), ofEvents)) return;
 		const body = encodeEvent({ subscriber, ...event });
 		this.#waitingLength += body.length;

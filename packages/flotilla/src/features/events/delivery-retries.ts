@@ -1,3 +1,4 @@
+import { lastingAddress } from '../../context/identity.ts';
 import { errorTable } from '../../errors/error-table.ts';
 import { isFlotillaError } from '../../errors/flotilla-error.ts';
 import { isOfOneItem } from '../../errors/one-item.ts';
@@ -31,7 +32,11 @@ export function deliveryDelayMs(
 ): number | undefined {
 	// During a rollout, an event waits for the version that subscribes to it.
 	const counted = isFlotillaError(error, 'FLOTILLA_NOT_LISTENING') ? 0 : attempts;
-	return retryDelayMs(completed(policies[event], limits), { attempts, counted, error }, random);
+	return retryDelayMs(
+		completed(policies[lastingAddress(event)], limits),
+		{ attempts, counted, error },
+		random,
+	);
 }
 
 /** The longest delay that `deliveryDelayMs` returns. */

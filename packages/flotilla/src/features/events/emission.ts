@@ -14,10 +14,12 @@ import type { Limits } from '../../limits.ts';
 import { boundMembers } from '../../work/bound-members.ts';
 import { CheckedData, checkedData, type WithCheckedData } from './checked-data.ts';
 import type { LogEvent } from './log.ts';
+import { type Emitting, inOldestExactForm } from './major-versions.ts';
 
 export interface EmissionParts {
 	/** The events of the contract, by name. */
 	readonly types: Readonly<Record<string, EventType>>;
+	readonly service: Emitting;
 	readonly context: Context;
 	readonly nesting: Nesting;
 	readonly clock: Clock;
@@ -86,8 +88,13 @@ export class Emission {
 		this.nesting.noteWork();
 		const tenant = type.allTenants ? undefined : this.#parts.context.principal?.tenant;
 		const event = this.make(type, data, { key: '', tenant });
-		if (type.reach === 'durable') this.#events.push({ type, event, tenant });
-		else this.broadcasts.push(event);
+		if (type.reach !== 'durable') this.broadcasts.push(event);
+		else
+			this.#events.push({
+				type,
+				event: inOldestExactForm(event, type, this.#parts.service),
+				tenant,
+			});
 	}
 
 	/** Validates and counts an event, without collecting it. */

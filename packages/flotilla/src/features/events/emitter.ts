@@ -1,5 +1,4 @@
 import type { Context } from '../../context/context.ts';
-import type { Contract } from '../../contract/contract.ts';
 import type { Nesting } from '../../database/savepoints.ts';
 import { TenantIds } from '../../database/tenant-ids.ts';
 import type { SqlSession } from '../../host/database.ts';
@@ -14,13 +13,13 @@ import { Emission, type EmissionParts } from './emission.ts';
 import type { LogDispatcher } from './log-dispatcher.ts';
 import { LogEpochs } from './log-epochs.ts';
 import { type LogHandle, LogWriter, logMember } from './log-writer.ts';
+import type { Emitting } from './major-versions.ts';
 import { Mentions } from './mentions.ts';
 import { personIds } from './persons.ts';
 import { readersMessage } from './readers.ts';
 import { latest, tokenText } from './token.ts';
 
-export interface EmitterParts {
-	readonly contract: Contract;
+export interface EmitterParts extends Emitting {
 	readonly unit: UnitOfWork;
 	readonly host: Host;
 	readonly telemetry: Telemetry;
@@ -59,6 +58,7 @@ export class Emitter implements TransactionPart {
 		const { clock, random, crypto } = host;
 		const emission = new Emission({
 			types: this.#types,
+			service: this.#parts,
 			context,
 			nesting,
 			clock,

@@ -1,4 +1,5 @@
 import {
+	type Fields,
 	fieldsOf,
 	isObject,
 	number,
@@ -10,6 +11,7 @@ import {
 } from '../../transport/fields.ts';
 import { malformed } from '../../transport/frame.ts';
 import { problemOfRetryPolicy, type RetryPolicy } from '../../work/retry-policy.ts';
+import type { EventForm } from './log.ts';
 
 /** An event for a subscriber in another process. */
 export interface EventMessage {
@@ -28,6 +30,8 @@ export interface EventMessage {
 	readonly context: string;
 	/** A hint that the subscriber has not seen the event. */
 	readonly isFirst?: boolean | undefined;
+	/** If it was converted to an older major version: the event as it was emitted. */
+	readonly original?: EventForm | undefined;
 }
 
 /** Registers a service as a subscriber with an emitter. */
@@ -59,6 +63,7 @@ export function encodeEvent(message: EventMessage): string {
 		emittedAtMs,
 		schemaVersion,
 		isFirst,
+		original: message.original,
 	});
 	return `${head.slice(0, -1)},"context":${context},"data":${data}}`;
 }
@@ -76,9 +81,15 @@ export function decodeEvent(body: Uint8Array): EventMessage {
 		emittedAtMs: number(fields, 'emittedAtMs'),
 		schemaVersion: optional(fields, 'schemaVersion', positive),
 		...(fields.isFirst === true && { isFirst: true }),
+		...(isObject(fields.original) && { original: formOf(fields.original) }),
 		data: JSON.stringify(fields.data),
 		context: JSON.stringify(fields.context),
 	};
+}
+
+function formOf(fields: Fields): EventForm {
+	const schemaVersion = optional(fields, 'schemaVersion', positive);
+	return { event: text(fields, 'event'), data: text(fields, 'data'), schemaVersion };
 }
 
 export function encodeSubscribe(message: SubscribeMessage): string {

@@ -1,3 +1,4 @@
+import { lastingAddress } from '../../context/identity.ts';
 import { sql } from '../../database/sql.ts';
 import type { SqlSession } from '../../host/database.ts';
 import { newestPosition } from './log.ts';
@@ -120,7 +121,9 @@ async function subscribeInAdvance(
 	// A reader of an earlier release does not say which events it knows. It has done without those in use.
 	const { rows } = await session.query(sql`
 		select distinct event from flotilla_log where position > ${newestPosition} - ${recentEvents}`);
-	const added = events.filter((event) => !rows.some((used) => used.event === event));
+	const added = events.filter(
+		(event) => !rows.some((used) => lastingAddress(String(used.event)) === event),
+	);
 	const renewals = { ...row.renewals, ...Object.fromEntries(added.map((event) => [event, nowMs])) };
 	await saveSubscriptions(session, reader, { ...row, renewals });
 }

@@ -1,14 +1,14 @@
 import { type AdministeredQueue, changeQueue, readQueue } from '../../admin/administered-queue.ts';
+import type { FailedWork } from '../../admin/failed-work.ts';
 import {
 	type FailedWorkStores,
 	failedWorkStores,
 	type StoreFilter,
 } from '../../admin/failed-work-store.ts';
 import type { Listing, Pager } from '../../admin/page.ts';
-import { list, type Sql, sql } from '../../database/sql.ts';
+import { type Sql, sql } from '../../database/sql.ts';
 import type { SqlSession } from '../../host/database.ts';
-import type { FailedWork } from '../../work/failed-work.ts';
-import type { StoredEvent } from './log.ts';
+import { isOneOf, type StoredEvent } from './log.ts';
 import { failedEventId, type KeyOfReader, neverMs, readParked, removeMissed } from './parked.ts';
 import { listReaders } from './readers.ts';
 
@@ -67,8 +67,7 @@ async function listFailed(
 ): Promise<Listing<FailedWork>> {
 	const isSubscribed = anyOf(
 		(await listReaders(session)).map(
-			({ reader, events = [] }) =>
-				sql`parked.reader = ${reader} and event in (${list(['', ...events])})`,
+			({ reader, events = [] }) => sql`parked.reader = ${reader} and ${isOneOf(events)}`,
 		),
 	);
 	const firstOf = (table: Sql, condition: Sql): Sql => sql`(

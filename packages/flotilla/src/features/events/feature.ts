@@ -1,12 +1,14 @@
 import type { Administration } from '../../admin/administer.ts';
 import type { AdministeredQueue } from '../../admin/administered-queue.ts';
 import type { FailedWorkStores } from '../../admin/failed-work-store.ts';
+import { lastingAddress, versionIn } from '../../context/identity.ts';
 import type { Contract } from '../../contract/contract.ts';
 import { separateReads } from '../../database/single-statement.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { Database } from '../../host/database.ts';
 import { serviceName } from '../../host/registry.ts';
 import { type FeatureInstance, type FeatureParts, feature } from '../../service/feature.ts';
+import type { OlderVersion } from '../../service/older-version.ts';
 import { loggerOf } from '../../service/running-service.ts';
 import type { AnyImplementation, Service } from '../../service/service.ts';
 import type { Feature } from '../../service/uses.ts';
@@ -28,12 +30,15 @@ import {
 	type SubscribeMessage,
 } from './event-messages.ts';
 import { expectSubscriptions, keepUnknown } from './expected-subscriptions.ts';
+import { mentionsMigration } from './identity-migration.ts';
+import { eventLimits } from './limits.ts';
 import { live } from './live.ts';
 import type { StoredEvent } from './log.ts';
 import { LogDispatcher } from './log-dispatcher.ts';
+import { checkStillServed, convertingFor, subscriptionFor } from './major-versions.ts';
 import { messagingMigrations } from './migrations.ts';
 import type { Subscriber } from './reader-queue.ts';
-import { renewReader } from './readers.ts';
+import { listReaders, type Subscription as ReaderSubscription, renewReader } from './readers.ts';
 import { checkSchemaVersions } from './schema-versions.ts';
 import { findUnreadable } from './stored-data.ts';
 import { type Subscription, subscriptionsOf } from './subscriber.ts';
@@ -41,7 +46,7 @@ import { type Subscription, subscriptionsOf } from './subscriber.ts';
 /** The messaging feature: `t.emit`, subscribers, live queries. */
 export const events: Feature = feature({
 	name: 'events',
-	migrations: messagingMigrations,
+	migrations: [...messagingMigrations, mentionsMigration],
 	create: (parts) => new Messaging(parts),
 });
 
@@ -74,13 +79,13 @@ class Messaging implements FeatureInstance {
 	constructor(parts: FeatureParts) {
 		this.#parts = parts;
 		const { services, units, host, telemetry, peers } = parts;
-		for (const { contract, aggregates = [] } of services) {
+		for (const { contract, olderVersions = [], aggregates = [] } of services) {
 			const hasAggregates = aggregates.length > 0;
 			const unit = units.get(contract.name);
 			if (unit !== undefined)
 				this.#emitters.set(
 					contract.name,
-					new Emitter({ contract, unit, host, telemetry, hasAggregates }),
+					new Emitter({ contract, olderVersions, unit, host, telemetry, hasAggregates }),
 				);
 		}
 		this.#announcements = new Announcements({
@@ -110,7 +115,7 @@ class Messaging implements FeatureInstance {
 
 	implemented(service: Service, implementation: AnyImplementation): void {
 		const { app, units, host, telemetry } = this.#parts;
-		rejectOlderEvents(app, service, implementation);
+		checkOlderEvents(app, service, implementation);
 		checkErasure(service, implementation);
 		const { name } = service.contract;
 		const logger = loggerOf(telemetry, name);
@@ -149,13 +154,15 @@ class Messaging implements FeatureInstance {
 
 	async start(): Promise<void> {
 		const { services, peers } = this.#parts;
-		for (const { contract } of services) {
+		for (const service of services) {
+			const { contract } = service;
 			const emitter = this.#emitters.get(contract.name);
 			if (emitter === undefined) continue;
 			await this.#checkLog(contract);
+			await this.#checkReaders(service);
 			emitter.dispatcher = this.#dispatcherOf(contract.name);
 
-			emitter.broadcaster = this.#broadcasterOf(contract);
+			emitter.broadcaster = this.#broadcasterOf(service);
 			await emitter.broadcaster?.readSubscribers();
 			await this.#expectSubscriptions(contract);
 		}
@@ -203,6 +210,20 @@ class Messaging implements FeatureInstance {
 		telemetry.log('warn', reason, { service: contract.name });
 	}
 
+	/** Rejects a new major version that would leave a running subscriber of another app without its events. */
+	async #checkReaders(emitter: Service): Promise<void> {
+		const { app, host, peers } = this.#parts;
+		if (emitter.contract.version === 1 || peers.instances === undefined) return;
+		const database = this.#databaseOf(emitter.contract.name);
+		const sinceMs = host.clock.wallMs() - eventLimits.subscriptionTtlMs;
+		for (const one of await database.snapshot(listReaders, 'read-committed')) {
+			const { reader: subscriber, emitterVersion: version, events = [] } = one;
+			const isOwn = app.services.some(({ contract }) => contract.name === subscriber);
+			if (!isOwn && version !== undefined && one.renewedAtMs >= sinceMs)
+				checkStillServed({ subscriber, version, events }, emitter);
+		}
+	}
+
 	/** Makes the log keep events for every service that may subscribe, even before its first start or its update. */
 	async #expectSubscriptions(contract: Contract): Promise<void> {
 		const { app, host, peers } = this.#parts;
@@ -210,9 +231,10 @@ class Messaging implements FeatureInstance {
 		const declared = app.services.flatMap(({ contract: { name }, needs, migrations, outbound }) => {
 			const needed = Object.values(needs).filter((need) => need.name === contract.name);
 			if ((migrations ?? outbound) === undefined || needed.length === 0) return [];
-			return { reader: name, known: needed.flatMap(durableEvents), isRemote: !peers.serves(name) };
+			const known = needed.flatMap(durableEvents).map(lastingAddress);
+			return { reader: name, known, isRemote: !peers.serves(name) };
 		});
-		const events = durableEvents(contract);
+		const events = durableEvents(contract).map(lastingAddress);
 		const database = this.#databaseOf(contract.name);
 		await database.transaction(
 			(session) => expectSubscriptions(session, { events, declared }, host.clock.wallMs()),
@@ -257,13 +279,13 @@ class Messaging implements FeatureInstance {
 		}
 		const nowMs = host.clock.wallMs();
 		const { subscriber } = subscription;
-		const { contract } = services.find(
-			(one) => one.contract.name === serviceName(emitter),
-		) as Service;
-		const events = durableEvents(contract);
+		const service = services.find((one) => one.contract.name === serviceName(emitter)) as Service;
+		const version = versionIn(emitter);
+		checkStillServed({ ...subscription, version }, service);
+		const events = durableEvents(service.contract).map(lastingAddress);
 		// A start must not wait for a prepared transaction, whose coordinator may wait for this process.
 		const { expired } = await unit.database.transaction(async (session) => {
-			const renewal = await renewReader(session, subscription, nowMs);
+			const renewal = await renewReader(session, lastingOf(subscription, version), nowMs);
 			await keepUnknown(session, { reader: subscriber, row: renewal.row, events }, nowMs);
 			return renewal;
 		}, 'read-committed');
@@ -289,20 +311,23 @@ class Messaging implements FeatureInstance {
 			host,
 			telemetry,
 			limits: { ...limits, eventRetentionMs: emitter.eventRetentionMs ?? limits.eventRetentionMs },
-			subscriberOf: (name) =>
-				outbound.includes(name)
-					? this.#subscriberOf(name)
-					: revealingTo(this.#subscriberOf(name), this.#databaseOf(service), host.crypto),
+			subscriberOf: (name, versionOf) => {
+				const subscriber = convertingFor(this.#subscriberOf(name), versionOf, emitter);
+				if (outbound.includes(name)) return subscriber;
+				return revealingTo(subscriber, this.#databaseOf(service), host.crypto);
+			},
 			instance: peers.instance,
 			hasEvents: hasEvents(emitter),
 			epochs: (this.#emitters.get(service) as Emitter).epochs,
 		});
 	}
 
-	#broadcasterOf({ name, events }: Contract): Broadcaster | undefined {
+	#broadcasterOf(emitter: Service): Broadcaster | undefined {
+		const { name, events } = emitter.contract;
 		if ([...events.values()].every(({ reach }) => reach === 'durable')) return undefined;
 		const { host, telemetry, peers } = this.#parts;
 		return new Broadcaster({
+			emitter,
 			database: this.#databaseOf(name),
 			clock: host.clock,
 			telemetry,
@@ -331,12 +356,14 @@ class Messaging implements FeatureInstance {
 	}
 
 	async #deliverHere(service: string, event: StoredEvent, isFirst?: boolean): Promise<void> {
-		const subscriber = this.#subscriptions.get(service)?.get(event.event);
-		if (subscriber === undefined) {
+		const subscriptions = this.#subscriptions.get(service);
+		const subscription = subscriptions?.get(event.event);
+		const found = subscription ? { subscription, event } : subscriptionFor(subscriptions, event);
+		if (found === undefined) {
 			const message = `This instance of ${service} does not subscribe to ${event.event}.`;
 			throw new FlotillaError('FLOTILLA_NOT_LISTENING', message);
 		}
-		await subscriber.deliver(event, isFirst);
+		await found.subscription.deliver(found.event, isFirst);
 	}
 }
 
@@ -350,20 +377,35 @@ function durableEvents({ events }: Contract): readonly string[] {
 		.map(({ address }) => address);
 }
 
-/** Nobody emits the events of an older version, so its subscribers would wait forever. */
-function rejectOlderEvents(
+function lastingOf(
+	{ subscriber, events, known, retry }: Omit<SubscribeMessage, 'emitter'>,
+	emitterVersion: number,
+): ReaderSubscription {
+	const policies =
+		retry && Object.entries(retry).map(([event, one]) => [lastingAddress(event), one]);
+	return {
+		subscriber,
+		emitterVersion,
+		events: events.map(lastingAddress),
+		known: known?.map(lastingAddress),
+		retry: policies && Object.fromEntries(policies),
+	};
+}
+
+/** Checks the subscriptions of a service to older versions of the emitters in its app, wherever those run. */
+function checkOlderEvents(
 	{ services }: FeatureParts['app'],
-	{ contract, needs }: Service,
+	{ contract: { name: subscriber }, needs }: Service,
 	{ on = {} }: AnyImplementation,
 ): void {
-	const older = services.flatMap(({ olderVersions = [] }) => olderVersions);
-	for (const need of Object.keys(on)) {
-		const version = older.find((one) => one.contract === needs[need]);
-		if (version === undefined) continue;
-		const [old, current] = [version.contract, version.current].map((one) => one.version);
-		throw new FlotillaError(
-			'FLOTILLA_SERVICE_INVALID',
-			`The service '${contract.name}' subscribes to '${need}@${old}', an older version without events. Subscribe to version ${current}.`,
+	for (const [need, handlers] of Object.entries(on)) {
+		const { version, events } = needs[need] as Contract;
+		const isOlder = ({ contract }: OlderVersion): boolean => contract === needs[need];
+		const emitter = services.find(({ olderVersions }) => olderVersions?.some(isOlder));
+		const addresses = Object.keys(handlers ?? {}).flatMap(
+			(name) => events.get(name)?.address ?? [],
 		);
+		if (emitter !== undefined)
+			checkStillServed({ subscriber, version, events: addresses }, emitter);
 	}
 }

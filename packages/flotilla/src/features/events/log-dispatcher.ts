@@ -12,12 +12,11 @@ import { hasPending, isLogEmpty, numberPending } from './append.ts';
 import { alignCursor, type Backfill } from './backfill.ts';
 import { commitMessageOf } from './change-signal.ts';
 import { Deliverers, type Poll } from './deliverers.ts';
-import type { RetryPolicies } from './event-messages.ts';
 import { eventLimits } from './limits.ts';
 import { LogReads, type StoredEvent } from './log.ts';
 import type { LogEpochs } from './log-epochs.ts';
 import { ReaderQueue, type Subscriber } from './reader-queue.ts';
-import { listReaders } from './readers.ts';
+import { listReaders, type Reader } from './readers.ts';
 import { Retention } from './retention.ts';
 import type { Claim, Share } from './shares.ts';
 
@@ -25,8 +24,8 @@ export interface LogDispatcherParts {
 	/** The database of the emitting service. */
 	readonly database: Database;
 	readonly attempts: AttemptLog;
-	/** Connects to a subscribing service. */
-	readonly subscriberOf: (service: string) => Subscriber;
+	/** Connects to a subscribing service. @param versionOf See `Reader.emitterVersion`. */
+	readonly subscriberOf: (service: string, versionOf: () => number | undefined) => Subscriber;
 	/** The name of this instance. */
 	readonly instance: string;
 	/** Whether this version of the service has durable events or aggregates. */
@@ -64,7 +63,7 @@ export class LogDispatcher {
 	readonly #awaitingEvents: BackgroundTask;
 	/** Whether a queue waits for the next poll to be replaced. */
 	#hasLostClaim = false;
-	#policies: ReadonlyMap<string, RetryPolicies> = new Map();
+	#renewals: ReadonlyMap<string, Reader> = new Map();
 
 	constructor(parts: LogDispatcherParts) {
 		const { database, host, telemetry } = parts;
@@ -243,7 +242,7 @@ export class LogDispatcher {
 	async #findReaders(): Promise<void> {
 		const readers = await this.#parts.database.snapshot(listReaders, 'read-committed');
 		if (!this.#isDelivering) return;
-		this.#policies = new Map(readers.map(({ reader, retry }) => [reader, retry]));
+		this.#renewals = new Map(readers.map((one) => [one.reader, one]));
 		for (const { reader, events = [] } of readers) {
 			const queue = this.#queues.get(reader);
 			const isCurrent =
@@ -271,7 +270,7 @@ export class LogDispatcher {
 			for (const backfill of cursor?.backfills ?? []) this.#report(reader, backfill);
 			if (!this.#isDelivering || cursor === undefined || cursor.events.length === 0) return;
 			const { events, position, head } = cursor;
-			const subscriber = subscriberOf(reader);
+			const subscriber = subscriberOf(reader, () => this.#renewals.get(reader)?.emitterVersion);
 			const parts = {
 				database,
 				reads: this.#reads,
@@ -284,7 +283,7 @@ export class LogDispatcher {
 				claim,
 				onClaimLost: () => this.#claimLost(reader, queue),
 				attempts,
-				policies: () => this.#policies.get(reader) ?? {},
+				policies: () => this.#renewals.get(reader)?.retry ?? {},
 				clock,
 				random,
 				telemetry,

@@ -91,7 +91,14 @@ test('a reader that an app declares keeps its place, and renewals gather what it
 	const readers = () => database.snapshot(listReaders);
 	await database.transaction((session) => declareReaders(session, ['mail'], 1));
 	await append(database, ['a']);
-	const declared = { reader: 'mail', events: undefined, position: 0, renewedAtMs: 1, retry: {} };
+	const declared = {
+		reader: 'mail',
+		emitterVersion: undefined,
+		events: undefined,
+		position: 0,
+		renewedAtMs: 1,
+		retry: {},
+	};
 	assert.deepEqual(await readers(), [declared]);
 	await renew(['old'], 2);
 	await renew(['new'], 3);
@@ -166,6 +173,7 @@ test('events that wait in an outbox of an earlier version move into the log', as
 	const [reader] = await database.snapshot(listReaders);
 	assert.deepEqual(reader, {
 		reader: 'mail',
+		emitterVersion: undefined,
 		events: undefined,
 		position: 0,
 		renewedAtMs: 7,

@@ -1,3 +1,4 @@
+import { lastingAddress } from '../../context/identity.ts';
 import { singleStatement } from '../../database/single-statement.ts';
 import { list, type Sql, sql } from '../../database/sql.ts';
 import type { SqlRow, SqlSession, Transactions } from '../../host/database.ts';
@@ -45,6 +46,12 @@ export function eventName(address: string): string {
 	return address.slice(address.indexOf('/') + 1);
 }
 
+/** Whether the column `event` has one of these addresses, in any major version. The private events of aggregates have none. */
+export function isOneOf(events: readonly string[]): Sql {
+	const names = list(['', ...events.map((address) => `/${eventName(address)}`)]);
+	return sql`(ltrim(event, '@0123456789-abcdefghijklmnopqrstuvwxyz') in (${names}) and event like '%@%')`;
+}
+
 /** Keep it a scalar subquery: in `from`, SQLite moves outer conditions into it, and then scans the whole log for the maximum. */
 export const newestPosition: Sql = sql`(select coalesce(max(position), 0) from flotilla_log)`;
 
@@ -64,7 +71,7 @@ const readAtOnce = limitTo(eventLimits.readBatchSize);
 export interface ReadRange {
 	/** The name of the reader, whose parked keys are left out. */
 	readonly reader: string;
-	/** The addresses of the wanted events; at least one. */
+	/** The lasting addresses of the wanted events; at least one. */
 	readonly events: readonly string[];
 	readonly after: number;
 	readonly count: number;
@@ -122,7 +129,7 @@ async function readEventsTogether(
 	const all = toReadEvents(rows, range);
 	return ranges.map(({ events }) => ({
 		...all,
-		events: all.events.filter(({ event }) => events.includes(event)),
+		events: all.events.filter(({ event }) => events.includes(lastingAddress(event))),
 	}));
 }
 
@@ -141,7 +148,7 @@ function nextEvents(
 			(select ${newestPosition} as position) as newest
 			left join (
 				select ${selected} from flotilla_log
-				where position > ${after} and event in (${list(events)}) and ${mayBeInShare(claim)} and ${isWanted}
+				where position > ${after} and ${isOneOf(events)} and ${mayBeInShare(claim)} and ${isWanted}
 				order by position ${count === eventLimits.readBatchSize ? readAtOnce : sql`limit ${count}`}
 			) as next on 1 = 1
 		where ${isAllowed}
@@ -220,7 +227,7 @@ export async function readEventsOfKey(
 	const { rows } = await session.query(sql`
 		select ${columns} from flotilla_log
 		where ordering_key = ${range.key} and position between ${range.from} and ${range.until}
-			and event in (${list(range.events)})
+			and ${isOneOf(range.events)}
 		order by position limit ${range.count}`);
 	return rows.map(toEvent);
 }
@@ -233,7 +240,7 @@ export async function firstWaiting(
 	const { rows } = await session.query(sql`
 		select ${columns} from flotilla_log where position in (
 			select min(position) from flotilla_log
-			where position > ${after} and event in (${list(events)}) group by event, schema_version
+			where position > ${after} and ${isOneOf(events)} group by event, schema_version
 			union select (
 				select min(position) from flotilla_log
 				where ordering_key = flotilla_parked.ordering_key and position >= flotilla_parked.position)
@@ -288,3 +295,6 @@ export async function deleteOldEvents(session: SqlSession, beforeMs: number): Pr
 			order by position limit ${eventLimits.sweepBatchSize}) as expired`);
 	return deleteUntil(session, Number(old.rows[0]?.position));
 }
+
+/** The part of an event that depends on the version. */
+export type EventForm = Pick<LogEvent, 'event' | 'data' | 'schemaVersion'>;

@@ -1,5 +1,6 @@
 import type { Migration, PlatformMigration } from '../../database/migration.ts';
 import { epochsMigration } from './epoch-table.ts';
+import { identityMigration } from './identity-migration.ts';
 import { logStartMigration } from './log-start.ts';
 import { tenantsMigration } from './tenants-migration.ts';
 
@@ -264,5 +265,6 @@ export const messagingMigrations: readonly Migration[] = [
 	positionsAtCommit,
 	pendingIndex,
 	epochsMigration,
+	identityMigration,
 	tenantsMigration,
 ];

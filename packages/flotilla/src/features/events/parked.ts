@@ -1,7 +1,7 @@
 import { setBased } from '../../database/set-based.ts';
 import { list, type Sql, sql } from '../../database/sql.ts';
 import type { SqlRow, SqlSession } from '../../host/database.ts';
-import { columns, readEventsOfKey, type StoredEvent, toEvent } from './log.ts';
+import { columns, isOneOf, readEventsOfKey, type StoredEvent, toEvent } from './log.ts';
 import { keyHash, mayBeInShare, type Share } from './shares.ts';
 
 /** An ordering key whose events wait in the database, because the first of them keeps failing, or was missed. */
@@ -108,10 +108,10 @@ export async function setParkedAside(
 	await session.query(
 		setBased(sql`
 		insert into flotilla_missed (reader, ordering_key, position, event)
-		select reader, waiting.ordering_key, waiting.position, event
+		select reader, waiting.ordering_key, waiting.position, cast(${event} as text)
 		from flotilla_parked as parked join flotilla_log as waiting
 			on waiting.ordering_key = parked.ordering_key and waiting.position >= parked.position
-		where reader = ${reader} and event = ${event}
+		where reader = ${reader} and ${isOneOf([event])}
 		on conflict do nothing`),
 	);
 }
@@ -139,7 +139,7 @@ export async function countBacklog(
 	const { rows } = await session.query(sql`
 		select * from (
 			select count(*) as events, min(emitted_at_ms) as oldest from flotilla_log
-			where position > ${after} and event in (${list(events)})
+			where position > ${after} and ${isOneOf(events)}
 		) as logged, (
 			select count(case when attempts > 0 and next_at_ms <> ${neverMs} then 1 end) as retrying,
 				count(case when attempts > 0 and next_at_ms = ${neverMs} then 1 end) as failed,

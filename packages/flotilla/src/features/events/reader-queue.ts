@@ -1,4 +1,6 @@
+import { reportFailure } from '../../admin/failed-work.ts';
 import { sleep } from '../../call/sleep.ts';
+import { lastingAddress } from '../../context/identity.ts';
 import { databaseLimits } from '../../database/limits.ts';
 import { singleStatement } from '../../database/single-statement.ts';
 import { errorText } from '../../errors/error-text.ts';
@@ -13,7 +15,6 @@ import type { Limits } from '../../limits.ts';
 import type { Gauge } from '../../telemetry/series.ts';
 import type { Telemetry } from '../../telemetry/telemetry.ts';
 import type { AttemptLog } from '../../work/attempt-log.ts';
-import { reportFailure } from '../../work/failed-work.ts';
 import {
 	type DeliveryRetries,
 	deliveryDelayMs,
@@ -237,7 +238,7 @@ export class ReaderQueue {
 			last,
 			events.filter(
 				({ event, orderingKey }) =>
-					this.events.includes(event) && isInShare(this.claim, orderingKey),
+					this.events.includes(lastingAddress(event)) && isInShare(this.claim, orderingKey),
 			),
 		);
 		if (wasIdle) this.#task.wakeIn(this.#idleMs());

@@ -1,10 +1,11 @@
+import { lastingAddress } from '../../context/identity.ts';
 import { issue } from '../../database/issue.ts';
 import { setBased } from '../../database/set-based.ts';
 import { list, type Sql, sql } from '../../database/sql.ts';
 import type { SqlRow, SqlSession } from '../../host/database.ts';
 import type { RetryPolicies } from './event-messages.ts';
 import { eventLimits } from './limits.ts';
-import { newestPosition } from './log.ts';
+import { isOneOf, newestPosition } from './log.ts';
 import { retryParked, setParkedAside } from './parked.ts';
 import { addStartPoints, firstCursor, removeStartPoints } from './start-points.ts';
 
@@ -15,7 +16,9 @@ export const readersMessage = 'readers';
 export interface Reader {
 	/** The name of the service. */
 	readonly reader: string;
-	/** The addresses of the subscribed events; `undefined` until a process of the service has announced them. */
+	/** The major version of the emitter's contract in its last renewal. */
+	readonly emitterVersion: number | undefined;
+	/** The lasting addresses of the subscribed events; `undefined` until a process of the service has announced them. */
 	readonly events: readonly string[] | undefined;
 	/** The reader has seen all events up to this position, except those of parked keys. */
 	readonly position: number;
@@ -29,6 +32,9 @@ export interface Reader {
 export interface Subscription {
 	/** The name of the service. */
 	readonly subscriber: string;
+	/** The major version of its contract of the emitter. */
+	readonly emitterVersion?: number | undefined;
+	/** Lasting addresses, as in `known` and `retry`. */
 	readonly events: readonly string[];
 	/** All events in its contract of the emitter. It has decided against those that `events` lacks. */
 	readonly known?: readonly string[] | undefined;
@@ -48,6 +54,8 @@ export interface ReaderRow {
 	readonly cursorEvents: readonly string[];
 	/** The retry policies as JSON. */
 	readonly retry: string | undefined;
+	/** Set by a renewal. */
+	readonly emitterVersion?: number | undefined;
 }
 
 /** The result of `renewReader`. */
@@ -118,12 +126,13 @@ async function lockOrAddReader(
 export async function saveSubscriptions(
 	session: SqlSession,
 	reader: string,
-	{ renewals, known, retry }: ReaderRow,
+	{ renewals, known, retry, emitterVersion }: ReaderRow,
 	renewedAtMs?: number,
 ): Promise<void> {
 	await session.query(sql`
 		update flotilla_readers
 		set events = ${JSON.stringify(renewals)}, known_events = ${JSON.stringify(known)}, retry = ${retry},
+			emitter_version = coalesce(${emitterVersion}, emitter_version),
 			renewed_at_ms = coalesce(${renewedAtMs}, renewed_at_ms)
 		where reader = ${reader}`);
 }
@@ -134,7 +143,7 @@ export async function saveSubscriptions(
  */
 export async function renewReader(
 	session: SqlSession,
-	{ subscriber: reader, events, known = [], retry }: Subscription,
+	{ subscriber: reader, events, known = [], retry, emitterVersion }: Subscription,
 	nowMs: number,
 ): Promise<Renewal> {
 	const row = await lockOrAddReader(session, reader, nowMs);
@@ -149,6 +158,7 @@ export async function renewReader(
 	const renewals = Object.fromEntries([...kept, ...events.map((event) => [event, nowMs] as const)]);
 	const renewed = {
 		...row,
+		emitterVersion,
 		renewals,
 		known: [...row.known, ...learned],
 		retry: retry && JSON.stringify(retry),
@@ -188,7 +198,7 @@ export async function holdLog(session: SqlSession, reader: string, nowMs: number
 
 export async function listReaders(session: SqlSession): Promise<readonly Reader[]> {
 	const { rows } = await session.query(
-		sql`select reader, events, position, renewed_at_ms, retry from flotilla_readers order by reader`,
+		sql`select reader, events, position, renewed_at_ms, retry, emitter_version from flotilla_readers order by reader`,
 	);
 	return rows.map(toReader);
 }
@@ -213,11 +223,11 @@ export async function lastDelivered(
 	// Until its backfill has begun, the cursor is behind events that a new subscription has yet to get.
 	const cursor = sql`(
 		select position from flotilla_readers
-		where reader = ${reader} and (cursor_events is null or cursor_events like ${`%"${event}"%`}))`;
+		where reader = ${reader} and (cursor_events is null or cursor_events like ${`%"${lastingAddress(event)}"%`}))`;
 	const { rows } = await session.query(sql`
 		select id from flotilla_log
 		where position <= ${cursor} and position > ${cursor} - ${eventLimits.readAhead}
-			and event = ${event} and emitted_at_ms > ${sinceMs} and not exists (
+			and ${isOneOf([event])} and emitted_at_ms > ${sinceMs} and not exists (
 				select 1 from flotilla_parked
 				where reader = ${reader} and ordering_key = flotilla_log.ordering_key)
 		order by position desc limit 1`);
@@ -250,8 +260,16 @@ export async function dropReader(session: SqlSession, reader: string): Promise<v
 	await session.query(sql`delete from flotilla_shares where reader = ${reader}`);
 }
 
-function toReader({ reader, events, position, renewed_at_ms, retry }: SqlRow): Reader {
+function toReader({
+	reader,
+	events,
+	position,
+	renewed_at_ms,
+	retry,
+	emitter_version,
+}: SqlRow): Reader {
 	return {
+		emitterVersion: emitter_version === null ? undefined : Number(emitter_version),
 		reader: String(reader),
 		events: events === null ? undefined : Object.keys(JSON.parse(String(events))).sort(),
 		position: Number(position),

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { migrate } from '../../database/migrate.ts';
 import { nodeHost } from '../../node/node-host.ts';
-import { idempotencyMigrations } from '../../work/idempotency-store.ts';
+import { idempotencyMigrations } from '../../work/idempotency-migrations.ts';
 import { alignCursor } from './backfill.ts';
 import { readEvents } from './log.ts';
 import { messagingMigrations } from './migrations.ts';

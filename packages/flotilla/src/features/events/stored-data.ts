@@ -1,3 +1,4 @@
+import { lastingAddress } from '../../context/identity.ts';
 import type { EventType } from '../../contract/compile-events.ts';
 import type { Contract } from '../../contract/contract.ts';
 import { storedJson } from '../../contract/stored-json.ts';
@@ -6,7 +7,7 @@ import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { SqlSession } from '../../host/database.ts';
 import { limitTable } from '../../limits.ts';
 import { checkedData, type WithCheckedData } from './checked-data.ts';
-import { firstWaiting, type StoredEvent } from './log.ts';
+import { eventName, firstWaiting, type StoredEvent } from './log.ts';
 import { listReaders, subscribedInAdvance } from './readers.ts';
 import { upcastUnversioned } from './unversioned.ts';
 
@@ -109,8 +110,9 @@ export async function findUnreadable(
 		const inAdvance = await subscribedInAdvance(session, one);
 		for (const event of waiting) {
 			// Such an event must not prevent a rollback of its emitter.
-			if (inAdvance.includes(event.event) || !wanted.includes(event.event)) continue;
-			const type = [...events.values()].find(({ address }) => address === event.event);
+			const address = lastingAddress(event.event);
+			if (inAdvance.includes(address) || !wanted.includes(address)) continue;
+			const type = events.get(eventName(address));
 			if (type === undefined) {
 				return `The event ${event.event} ${event.id} waits for ${reader}, but ${name}@${version} no longer has it.`;
 			}

@@ -10,7 +10,7 @@ import { defaultLimits } from '../../limits.ts';
 import { nodeHost } from '../../node/node-host.ts';
 import { service } from '../../service/service.ts';
 import { Telemetry } from '../../telemetry/telemetry.ts';
-import { idempotencyMigrations } from '../../work/idempotency-store.ts';
+import { idempotencyMigrations } from '../../work/idempotency-migrations.ts';
 import { Quarantine } from '../../work/quarantine.ts';
 import { UnitOfWork } from '../../work/unit-of-work.ts';
 import type { StoredEvent } from './log.ts';

@@ -2,6 +2,7 @@ import { stackOf } from '../../call/failure.ts';
 import type { Logger } from '../../call/logger.ts';
 import { backgroundContext } from '../../context/background.ts';
 import { runInContext } from '../../context/current.ts';
+import { lastingAddress } from '../../context/identity.ts';
 import { readOrigin } from '../../context/origin.ts';
 import { TraceContext } from '../../context/trace-context.ts';
 import type { EventType } from '../../contract/compile-events.ts';
@@ -15,7 +16,7 @@ import type {
 	Service,
 } from '../../service/service.ts';
 import type { Activity, Telemetry } from '../../telemetry/telemetry.ts';
-import type { IdempotencyRecord } from '../../work/idempotency-store.ts';
+import type { IdempotencyRecord } from '../../work/idempotency-record.ts';
 import { problemOfRetryPolicy, type RetryPolicy, storablePolicy } from '../../work/retry-policy.ts';
 import { recordExpiry, type UnitOfWork } from '../../work/unit-of-work.ts';
 import { countLost } from './broadcaster.ts';
@@ -208,7 +209,7 @@ async function deliver(
 		const outcome = await unit.transaction(
 			context,
 			{
-				key: { scope: `event ${type.address}`, key: id, untilSwept: true },
+				key: { scope: `event ${lastingAddress(type.address)}`, key: id, untilSwept: true },
 				record: seen,
 				isExpectedNew: isFirst,
 				expiresAtMs: recordExpiry(host.clock.wallMs(), unit.limits),

@@ -1,6 +1,7 @@
 import { type Administration, administerServices } from '../../admin/administer.ts';
 import { type AdministeredQueue, changeQueue, readQueue } from '../../admin/administered-queue.ts';
 import { applyToRows, type BulkTable, selectRows } from '../../admin/bulk-table.ts';
+import type { FailedWork } from '../../admin/failed-work.ts';
 import {
 	type FailedWorkStores,
 	failedWorkStores,
@@ -15,11 +16,10 @@ import {
 	whether,
 } from '../../admin/filter-conditions.ts';
 import type { Listing, Pager } from '../../admin/page.ts';
-import { keyPrefixes } from '../../call/made-keys.ts';
 import { list, type Sql, sql } from '../../database/sql.ts';
 import { isOfAnyTenant } from '../../database/tenant-ids.ts';
 import type { SqlRow, SqlSession } from '../../host/database.ts';
-import type { FailedWork } from '../../work/failed-work.ts';
+import { commandOfRow } from '../../service/stored-commands.ts';
 import {
 	type JobAction,
 	type JobDetails,
@@ -29,7 +29,7 @@ import {
 } from './admin-contract.ts';
 import { shownState, storedRejected } from './job-store.ts';
 import { deleteJobs } from './key-order.ts';
-import { enqueuedPrefix, isScheduled } from './schedule.ts';
+import { enqueuedPrefix, isScheduled, jobKeyPrefix } from './schedule.ts';
 
 /** Implements `JobsAdmin`. @param queues By name of the service. */
 export function administerJobs(queues: ReadonlyMap<string, AdministeredQueue>): Administration {
@@ -74,7 +74,7 @@ export function failedJobs(queues: ReadonlyMap<string, AdministeredQueue>): Fail
 	}));
 }
 
-const columns = sql`id, operation, state, ordering_key, due_ms, attempts, error, sent_at_ms, started_ms, progress`;
+const columns = sql`id, operation, version, state, ordering_key, due_ms, attempts, error, sent_at_ms, started_ms, progress`;
 
 const isFailing = sql`(attempts > 0 or state in ('parked', 'refused'))`;
 
@@ -137,7 +137,7 @@ function listFailed(
 	return page.select(session, { from, orderBy: ['id'] }, (row) => ({
 		kind: 'job',
 		id: String(row.id),
-		name: String(row.operation),
+		name: commandOfRow(row),
 		state: row.shown as FailedWork['state'],
 		attempts: Number(row.attempts),
 		error: String(row.error),
@@ -161,7 +161,7 @@ async function findJob(session: SqlSession, id: string, now: Sql): Promise<JobDe
 function described(row: SqlRow): JobSummary {
 	return {
 		id: String(row.id),
-		command: String(row.operation),
+		command: commandOfRow(row),
 		state: row.shown as JobSummary['state'],
 		isRejected: row.state === 'refused',
 		key: row.ordering_key === null ? undefined : String(row.ordering_key),
@@ -191,7 +191,8 @@ async function retryJobs(
 	const { rows } = await session.query(sql`
 		update flotilla_jobs set
 			idempotency_key = case when state = ${storedRejected} or attempts = 0
-				then ${keyPrefixes.job} || id || ' ' || cast(${now} as text) else idempotency_key end,
+				then ${jobKeyPrefix} || id || ' ' || cast(${now} as text) else idempotency_key end,
+			run_ms = case when run_ms is not null and (state = ${storedRejected} or attempts = 0) then ${now} else run_ms end,
 			attempts = case when state = ${storedRejected} or attempts = 0 then 0 else 1 end,
 			operator_retries = operator_retries + case when state = 'parked' then 1 else 0 end,
 			state = 'waiting', due_ms = 0

@@ -23,13 +23,14 @@ export class DeclaredSchedules {
 	/** Inserts the schedules that are new, and corrects those whose version or times have changed, or whose clock was set back. */
 	async declare(session: SqlSession, nowMs: number): Promise<void> {
 		for (const schedule of this.#schedules.values()) {
-			const { id, service, operation, next } = schedule;
+			const { id, service, operation, version, next } = schedule;
 			const dueMs = next(nowMs);
 			await session.query(sql`
 				insert into flotilla_jobs (id, service, operation, ordering_key, input, context,
-					idempotency_key, priority, state, due_ms, attempts, error, sent_at_ms)
-				values (${id}, ${service}, ${operation}, null, '', '{}', ${keyOfRun(id, dueMs)}, 1, 'waiting', ${dueMs}, 0, '', ${nowMs})
-				on conflict (id) do update set operation = excluded.operation`);
+					idempotency_key, priority, state, due_ms, attempts, error, sent_at_ms, run_ms, version, since_version)
+				values (${id}, ${service}, ${operation}, null, '', '{}', ${keyOfRun(id, dueMs)}, 1, 'waiting', ${dueMs}, 0, '', ${nowMs},
+					${dueMs}, ${version}, 1)
+				on conflict (id) do update set version = excluded.version, since_version = 1`);
 			await replan(session, schedule, nowMs);
 		}
 	}
@@ -78,6 +79,6 @@ export class DeclaredSchedules {
 async function replan(session: SqlSession, { id, next }: Schedule, nowMs: number): Promise<void> {
 	const dueMs = next(nowMs);
 	await session.query(sql`
-		update flotilla_jobs set idempotency_key = ${keyOfRun(id, dueMs)}, due_ms = ${dueMs}, place = null
+		update flotilla_jobs set idempotency_key = ${keyOfRun(id, dueMs)}, run_ms = ${dueMs}, due_ms = ${dueMs}, place = null
 		where id = ${id} and attempts = 0 and started_ms is null and due_ms > ${nowMs} and due_ms <> ${dueMs}`);
 }

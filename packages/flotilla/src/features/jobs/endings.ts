@@ -116,7 +116,7 @@ async function record(
 		const isRetry = decision.state === 'retrying' && run.idempotencyKey === job.idempotencyKey;
 		const state = isRetry ? 'waiting' : firstState({ ...job, due: { atMs: run.dueMs } });
 		const changes = sql`state = ${state}, due_ms = ${run.dueMs}, attempts = ${run.attempts}, error = ${run.error},
-			progress = ${isRetry ? progress : undefined}, idempotency_key = ${run.idempotencyKey}`;
+			progress = ${isRetry ? progress : undefined}, idempotency_key = ${run.idempotencyKey}, run_ms = ${run.runMs}`;
 		return putBack(session, job, { unchanged, changes, holdsKey: isRetry });
 	}
 	if (decision.state === 'ended') return (await deleteJobs(session, unchanged)).openings;

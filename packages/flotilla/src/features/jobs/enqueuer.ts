@@ -1,5 +1,4 @@
 import { CallContext } from '../../call/call-context.ts';
-import { scheduledAtMs } from '../../call/made-keys.ts';
 import type { Context } from '../../context/context.ts';
 import { commandsByNeed } from '../../contract/commands-by-name.ts';
 import { reported } from '../../database/reported.ts';
@@ -11,6 +10,7 @@ import type { Host } from '../../host/host.ts';
 import type { Limits } from '../../limits.ts';
 import type { CancelledJob } from '../../service/job-keys.ts';
 import type { Service } from '../../service/service.ts';
+import type { StoredCommands } from '../../service/stored-commands.ts';
 import type { TransactionPart, TransactionRun } from '../../work/transaction-part.ts';
 import { handOver, owesRun } from './handover.ts';
 import type { Job, NewJob } from './job.ts';
@@ -26,6 +26,7 @@ import type { StoredTimings } from './stored-timings.ts';
 
 export interface EnqueuerParts {
 	readonly service: Service;
+	readonly commands: StoredCommands;
 	readonly database: Database;
 	readonly count: JobCount;
 	readonly host: Host;
@@ -56,6 +57,7 @@ export class Enqueuer implements TransactionPart {
 		const batch = new JobBatch({
 			sender: service.contract.name,
 			commands: this.#commands,
+			stored: this.#parts.commands,
 			context,
 			nesting,
 			clock: host.clock,
@@ -175,11 +177,11 @@ class JobChanges {
 				select due_ms from flotilla_jobs
 				where job_key = ${job.jobKey} and schedule = ${job.schedule} and started_ms is null and attempts = 0
 					and takeovers = 0 and due_ms > 0) as planned, (
-				select idempotency_key from flotilla_jobs where job_key = ${job.jobKey} and schedule = ${job.schedule}) as run`);
+				select run_ms from flotilla_jobs where job_key = ${job.jobKey} and schedule = ${job.schedule}) as run`);
 		const { now, planned = null, run } = rows[0] ?? {};
 		const { next, missed } = timings.compile(job.schedule);
 		// The runs after one that has begun are still owed.
-		const lastMs = missed === 'all' ? scheduledAtMs(String(run)) : undefined;
+		const lastMs = missed === 'all' && run != null ? Number(run) : undefined;
 		const nowMs = Number(now);
 		const nextMs = nextMissed(next, Math.min(nowMs, lastMs ?? nowMs), nowMs, limits.missedRuns);
 		return { ...job, due: { atMs: Math.min(nextMs, Number(planned ?? Infinity)) } };
@@ -204,6 +206,7 @@ class JobChanges {
 		this.#claimed.push({
 			...job,
 			idempotencyKey: firstKeyOf(job),
+			origin: { kind: 'job' },
 			place,
 			dueMs: 0,
 			attempts: 0,

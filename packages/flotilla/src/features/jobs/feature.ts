@@ -1,10 +1,13 @@
 import type { Administrations } from '../../admin/administer.ts';
 import type { FailedWorkStores } from '../../admin/failed-work-store.ts';
+import { lastingAddress } from '../../context/identity.ts';
+import type { Operation } from '../../contract/compile-operations.ts';
 import type { LaneOptions } from '../../contract/definition.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { imported } from '../../host/lazy-import.ts';
 import { type FeatureInstance, type FeatureParts, feature } from '../../service/feature.ts';
 import type { AnyImplementation, Service } from '../../service/service.ts';
+import { StoredCommands } from '../../service/stored-commands.ts';
 import type { Feature } from '../../service/uses.ts';
 import type { UnitOfWork } from '../../work/unit-of-work.ts';
 import { Enqueuer } from './enqueuer.ts';
@@ -24,6 +27,8 @@ import { StoredTimings } from './stored-timings.ts';
 interface Queue extends JobDispatcherParts {
 	/** The addresses of the commands that the service can enqueue. */
 	readonly needed: ReadonlySet<string>;
+	/** Those and its own. */
+	readonly all: readonly Operation[];
 	readonly schedules: Map<string, Schedule>;
 	dispatcher: JobDispatcher | undefined;
 }
@@ -78,8 +83,8 @@ class Jobs implements FeatureInstance {
 				return queue.dispatcher;
 			};
 			const scheduled = [...schedules.values()].map(({ operation }) => operation);
-			const commands = [...queue.commands.values()].filter(
-				({ address }) => needed.has(address) || scheduled.includes(address),
+			const commands = queue.all.filter(
+				({ address }) => needed.has(address) || scheduled.includes(lastingAddress(address)),
 			);
 			const wake = () => dispatcher().wakeAll();
 			const awaitPause = () => dispatcher().awaitPause();
@@ -120,14 +125,15 @@ class Jobs implements FeatureInstance {
 	}
 
 	#open(service: Service, unit: UnitOfWork): Queue {
-		const { host, telemetry, peers, limits, calls, lanes = {} } = this.#parts;
+		const { app, host, telemetry, peers, limits, calls, lanes = {} } = this.#parts;
 		const { contract, needs } = service;
 		const { database, attempts } = unit;
 		const needed = new Set(commandsOf(Object.values(needs)).map(({ address }) => address));
-		const all = commandsOf([contract, ...Object.values(needs)]);
-		const commands = new Map(all.map((command) => [command.address, command]));
+		const contracts = [contract, ...Object.values(needs)];
+		const all = new Map(commandsOf(contracts).map((command) => [command.address, command]));
+		const commands = new StoredCommands(app, contracts);
 		const optionsOf = (operation: string): LaneOptions => {
-			const command = commands.get(operation);
+			const command = commands.newest(operation);
 			// Another version has enqueued it, and its calls can only fail here.
 			return command === undefined ? { concurrency: 1 } : laneOptionsOf(command, lanes);
 		};
@@ -136,6 +142,7 @@ class Jobs implements FeatureInstance {
 			instance: peers.instance,
 			commands,
 			needed,
+			all: [...all.values()],
 			optionsOf,
 			schedules: new Map(),
 			timings: new StoredTimings(),

@@ -6,7 +6,7 @@ import { type Opening, openingColumns, openingOf } from './job-rows.ts';
 // after its attempt if it is running. The run keeps its idempotency key, because an earlier attempt may have taken effect.
 
 /** The columns that `handOver` reads, beside `openingColumns`. */
-export const runColumns: Sql = sql`state, idempotency_key, attempts, takeovers, error, progress, schedule, successor_key`;
+export const runColumns: Sql = sql`state, idempotency_key, run_ms, versioned_key, attempts, takeovers, error, progress, schedule, successor_key`;
 
 /** Whether a job that nobody runs is a schedule whose run is due, or waits for a retry. */
 export function owesRun(row: SqlRow, nowMs: number): boolean {
@@ -18,10 +18,20 @@ export function owesRun(row: SqlRow, nowMs: number): boolean {
 export async function handOver(session: SqlSession, run: SqlRow): Promise<readonly Opening[]> {
 	if (run.successor_key === null) return [];
 	const dueMs = Number(run.due_ms);
-	const { idempotency_key, place, attempts, takeovers, error, progress, successor_key } =
-		run as Readonly<Record<string, SqlParameter>>;
+	const {
+		idempotency_key,
+		run_ms,
+		versioned_key,
+		place,
+		attempts,
+		takeovers,
+		error,
+		progress,
+		successor_key,
+	} = run as Readonly<Record<string, SqlParameter>>;
 	const { rows } = await session.query(sql`
-		update flotilla_jobs set idempotency_key = ${idempotency_key}, due_ms = ${dueMs}, place = ${place},
+		update flotilla_jobs set idempotency_key = ${idempotency_key}, run_ms = ${run_ms},
+			versioned_key = ${versioned_key}, due_ms = ${dueMs}, place = ${place},
 			state = ${run.state === 'delayed' ? 'delayed' : 'waiting'}, attempts = ${attempts},
 			takeovers = ${takeovers}, error = ${error}, progress = ${progress}
 		where job_key = ${successor_key} and schedule is not null and started_ms is null

@@ -1,5 +1,7 @@
-import type { JobLink } from '../../call/job-link.ts';
+import { reportFailure } from '../../admin/failed-work.ts';
+import type { Supervisor } from '../../call/supervisor.ts';
 import { Cancellation } from '../../context/cancellation.ts';
+import { addressIn, lastingAddress } from '../../context/identity.ts';
 import { readOrigin } from '../../context/origin.ts';
 import type { Operation } from '../../contract/compile-operations.ts';
 import { isDeclaredError } from '../../contract/declared-error.ts';
@@ -7,8 +9,8 @@ import type { LaneOptions } from '../../contract/definition.ts';
 import { errorText } from '../../errors/error-text.ts';
 import { FlotillaError, isFlotillaError } from '../../errors/flotilla-error.ts';
 import type { FeatureParts } from '../../service/feature.ts';
+import type { StoredCommands } from '../../service/stored-commands.ts';
 import type { AttemptLog } from '../../work/attempt-log.ts';
-import { reportFailure } from '../../work/failed-work.ts';
 import type { Ending } from './endings.ts';
 import { type Awaiting, type Decision, decide, type Job, type Outcome } from './job.ts';
 import { hasConcurrency } from './lanes.ts';
@@ -20,8 +22,8 @@ export interface JobAttemptParts
 	extends Pick<FeatureParts, 'calls' | 'host' | 'telemetry' | 'limits'> {
 	/** The name of the enqueuing service. */
 	readonly sender: string;
-	/** The commands that jobs may call, by address. */
-	readonly commands: ReadonlyMap<string, Operation>;
+	/** The commands that jobs may call. */
+	readonly commands: StoredCommands;
 	/** The schedules of the implementation, by the ids of their jobs. */
 	readonly schedules: ReadonlyMap<string, Schedule>;
 	readonly timings: StoredTimings;
@@ -47,10 +49,10 @@ export class JobAttempt {
 
 	/** Resolves when the handler has returned, or cannot be reached any more. Never rejects. */
 	async run(onProgress: () => void): Promise<Ending> {
-		const link: JobLink = {
+		const link: Supervisor = {
 			lastProgress: this.progress,
-			report: ({ progress, isSagaRunning }) => {
-				this.#isSagaRunning ||= isSagaRunning === true;
+			report: ({ progress, isDelegated }) => {
+				this.#isSagaRunning ||= isDelegated === true;
 				if (progress === undefined || progress === this.progress) return;
 				this.progress = progress;
 				onProgress();
@@ -70,15 +72,16 @@ export class JobAttempt {
 		);
 	}
 
-	async #outcome(link: JobLink): Promise<Outcome> {
+	async #outcome(link: Supervisor): Promise<Outcome> {
 		const { job } = this;
 		try {
 			this.#schedule = this.#findSchedule();
 			if (this.#schedule === undefined || !isSkipped(this.#schedule, job)) await this.#call(link);
 			return 'completed';
 		} catch (error) {
-			const isRejected = isDeclaredError(error) && error.operation === job.operation;
-			if (!isRejected) this.#parts.host.onHandlerError?.(`the job ${job.operation}`, error);
+			const isRejected =
+				isDeclaredError(error) && lastingAddress(error.operation) === job.operation;
+			if (!isRejected) this.#parts.host.onHandlerError?.(`the job ${this.#address}`, error);
 			const reason = isRejected
 				? `${error.code} ${JSON.stringify(error.data)}`
 				: this.#withTrace(error);
@@ -94,20 +97,21 @@ export class JobAttempt {
 		return trace === undefined ? error : `${error} Trace id: ${trace.traceId}`;
 	}
 
-	#call(link: JobLink): Promise<unknown> {
+	#call(link: Supervisor): Promise<unknown> {
 		const { calls, host, sender, attempts } = this.#parts;
 		const { job } = this;
 		const { trace, principal } = readOrigin(job.context);
-		const { idempotencyKey, priority, schemaVersion } = job;
+		const { idempotencyKey, origin, priority, schemaVersion } = job;
 		const options = {
 			idempotencyKey,
+			origin,
 			principal,
 			trace,
 			schemaVersion,
-			job: link,
+			supervisor: link,
 			operatorRetries: job.operatorRetries,
 			cancellation: this.#cancellation,
-			remote: { peer: sender, depth: 0, priority, isJob: true },
+			remote: { peer: sender, depth: 0, priority, isQueued: true },
 		};
 		const command = this.#command();
 		const input = job.input === '' ? undefined : JSON.parse(job.input);
@@ -116,7 +120,7 @@ export class JobAttempt {
 		this.#reportState();
 		const mayHaveRun = job.attempts + job.takeovers > 0 && job.sagaSinceMs === undefined;
 		return mayHaveRun
-			? attempts.run(`the job ${job.id}`, attempt, { request: job.operation })
+			? attempts.run(`the job ${job.id}`, attempt, { request: command.address })
 			: attempt();
 	}
 
@@ -134,7 +138,7 @@ export class JobAttempt {
 	}
 
 	#findSchedule(): Schedule | undefined {
-		const { id, service, operation, retry, schedule } = this.job;
+		const { id, service, operation, versions, retry, schedule } = this.job;
 		if (schedule === undefined) return this.#parts.schedules.get(id);
 		const problem = problemOfZone(JSON.parse(schedule));
 		if (problem !== undefined) {
@@ -145,17 +149,30 @@ export class JobAttempt {
 				remedy: 'Enqueue it again with its `jobKey`.',
 			});
 		}
-		return { id, service, operation, retry, ...this.#parts.timings.compile(schedule) };
+		const { version } = versions;
+		return { id, service, operation, version, retry, ...this.#parts.timings.compile(schedule) };
 	}
 
 	/** The command of the job, which another version of the service may have sent. */
 	#command(): Operation {
 		const { commands, sender } = this.#parts;
-		const { id, operation } = this.job;
-		const command = commands.get(operation);
-		if (command !== undefined && !this.#isUndeclared) return command;
-		const what = isScheduled(this.job) ? `has no schedule '${id}'` : `does not need ${operation}`;
-		throw new FlotillaError('FLOTILLA_UNAVAILABLE', `This version of '${sender}' ${what}.`);
+		const { id, operation, versions, schemaVersion } = this.job;
+		const found = commands.find(operation, { ...versions, schemaVersion });
+		if (found === undefined || this.#isUndeclared) {
+			const what = isScheduled(this.job)
+				? `has no schedule '${id}'`
+				: `does not need ${this.#address}`;
+			throw new FlotillaError('FLOTILLA_UNAVAILABLE', `This version of '${sender}' ${what}.`);
+		}
+		if ('operation' in found) return found.operation;
+		const message = `This version of '${sender}' cannot run the job: ${found.problem}.`;
+		throw new FlotillaError('FLOTILLA_JOB_UNREADABLE', message, {
+			details: { isNewer: found.isNewer },
+		});
+	}
+
+	get #address(): string {
+		return addressIn(this.job.versions.version, this.job.operation);
 	}
 
 	get #isUndeclared(): boolean {
@@ -201,7 +218,7 @@ export class JobAttempt {
 		reportFailure(telemetry, sender, {
 			kind: 'job',
 			id: this.job.id,
-			name: this.job.operation,
+			name: this.#address,
 			state: state === 'retrying' || hasNextRun ? 'retrying' : 'failed',
 			attempts,
 			// The data after the code of a declared error may be personal. It stays with the job.

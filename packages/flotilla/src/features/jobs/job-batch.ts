@@ -1,5 +1,6 @@
 import type { Context } from '../../context/context.ts';
 import { uuidV7 } from '../../context/identifiers.ts';
+import { lastingAddress } from '../../context/identity.ts';
 import { originOf } from '../../context/origin.ts';
 import { servicePrincipal, storedId } from '../../context/tenant-ids.ts';
 import type { Operation } from '../../contract/compile-operations.ts';
@@ -12,6 +13,7 @@ import type { Clock } from '../../host/clock.ts';
 import type { RandomSource } from '../../host/random.ts';
 import type { Limits } from '../../limits.ts';
 import type { CancelledJob } from '../../service/job-keys.ts';
+import type { StoredCommands } from '../../service/stored-commands.ts';
 import type { EnqueueOptions } from '../../service/transaction.ts';
 import { boundMembers } from '../../work/bound-members.ts';
 import { problemOfOptions } from './enqueue-options.ts';
@@ -25,6 +27,7 @@ export interface JobBatchParts {
 	readonly sender: string;
 	/** The result of `commandsByNeed`. */
 	readonly commands: Readonly<Record<string, Readonly<Record<string, Operation>>>>;
+	readonly stored: Pick<StoredCommands, 'rangeOf'>;
 	readonly context: Context;
 	readonly nesting: Nesting;
 	readonly clock: Clock;
@@ -132,7 +135,7 @@ function jobOf(
 	command: Operation,
 	input: unknown,
 	options: EnqueueOptions,
-	{ sender, context, clock, random, limits, timings }: JobBatchParts,
+	{ sender, context, clock, random, limits, timings, stored: commands }: JobBatchParts,
 ): NewJob {
 	const nowMs = clock.wallMs();
 	const problem = problemOfOptions(options, nowMs) ?? problemOfSchedule(options, timings);
@@ -149,7 +152,8 @@ function jobOf(
 	return {
 		id: `${schedule === undefined ? '' : enqueuedPrefix}${uuidV7(clock, random)}`,
 		service: command.service,
-		operation: command.address,
+		operation: lastingAddress(command.address),
+		versions: commands.rangeOf(command),
 		// So a job waits for the one that it has replaced.
 		orderingKey:
 			key === undefined ? jobKey : storedId(allTenants ? undefined : principal?.tenant, key),

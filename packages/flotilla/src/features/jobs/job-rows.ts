@@ -1,4 +1,5 @@
 import type { Priority } from '../../context/context.ts';
+import type { WorkOrigin } from '../../context/identity.ts';
 import { type Sql, sql } from '../../database/sql.ts';
 import type { Dialect, SqlRow } from '../../host/database.ts';
 import type { Job } from './job.ts';
@@ -40,13 +41,16 @@ export function openingOf(row: SqlRow): Opening {
 }
 
 export const jobColumns: Sql = sql`entry, id, service, operation, ordering_key, input, context, idempotency_key, priority,
-	due_ms, attempts, schema_version, retry, schedule, place, takeovers, progress, started_ms, check_ms, operator_retries`;
+	due_ms, attempts, schema_version, retry, schedule, place, takeovers, progress, started_ms, check_ms,
+	version, since_version, run_ms, versioned_key, operator_retries`;
 
 export function toJob(row: SqlRow): Job {
 	return {
 		id: String(row.id),
 		service: String(row.service),
 		operation: String(row.operation),
+		versions: { version: Number(row.version), since: Number(row.since_version ?? row.version) },
+		origin: originOfRow(row),
 		orderingKey: textOf(row.ordering_key),
 		input: String(row.input),
 		schemaVersion: Number(row.schema_version),
@@ -63,6 +67,16 @@ export function toJob(row: SqlRow): Job {
 		progress: textOf(row.progress),
 		sagaSinceMs: row.check_ms === null ? undefined : Number(row.started_ms),
 	};
+}
+
+function originOfRow({
+	run_ms: atMs,
+	versioned_key: versionedKey,
+	idempotency_key: key,
+}: SqlRow): WorkOrigin {
+	const hasVersionedIds = versionedKey === key || undefined;
+	if (atMs === null) return { kind: 'job', hasVersionedIds };
+	return { kind: 'schedule', atMs: Number(atMs), hasVersionedIds };
 }
 
 function textOf(value: unknown): string | undefined {

@@ -1,4 +1,3 @@
-import { keyPrefixes } from '../../call/made-keys.ts';
 import { batched, rowSource } from '../../database/batched-rows.ts';
 import { issue } from '../../database/issue.ts';
 import { setBased } from '../../database/set-based.ts';
@@ -10,7 +9,7 @@ import type { NewJob } from './job.ts';
 import { priorities } from './job-rows.ts';
 import { firstState } from './key-order.ts';
 import { jobLimits } from './limits.ts';
-import { keyOfRun } from './schedule.ts';
+import { jobKeyPrefix, keyOfRun } from './schedule.ts';
 
 /** Rows per insert statement, to save round trips. */
 const rowsAtOnce = 100;
@@ -39,15 +38,19 @@ export async function insertIfNew(session: SqlSession, job: PlacedJob, now: Sql)
 }
 
 /** The idempotency key of a new job, or of the first run of a new schedule. */
-export function firstKeyOf({ id, schedule, due }: NewJob): string {
-	const isRun = schedule !== undefined && due !== 'now' && 'atMs' in due;
-	return isRun ? keyOfRun(id, due.atMs) : `${keyPrefixes.job}${id}`;
+export function firstKeyOf(job: NewJob): string {
+	const runMs = firstRunMs(job);
+	return runMs === undefined ? `${jobKeyPrefix}${job.id}` : keyOfRun(job.id, runMs);
+}
+
+function firstRunMs({ schedule, due }: NewJob): number | undefined {
+	return schedule !== undefined && due !== 'now' && 'atMs' in due ? due.atMs : undefined;
 }
 
 const intoJobs = sql`
 	insert into flotilla_jobs (id, service, operation, ordering_key, input, context,
 		idempotency_key, priority, state, due_ms, attempts, error, sent_at_ms, schema_version, retry,
-		place, worker, started_ms, group_key, job_key, schedule)`;
+		place, worker, started_ms, group_key, job_key, schedule, version, since_version, run_ms)`;
 
 function rowOf(job: PlacedJob) {
 	const { id, service, operation, input, context, due } = job;
@@ -73,6 +76,9 @@ function rowOf(job: PlacedJob) {
 		group_key: job.group,
 		job_key: job.jobKey,
 		schedule: job.schedule,
+		version: job.versions.version,
+		since_version: job.versions.since,
+		run_ms: firstRunMs(job),
 	};
 }
 
@@ -83,7 +89,7 @@ function valuesOf(row: JobRow, now: Sql): Sql {
 	return sql`(${row.id}, ${row.service}, ${row.operation}, ${row.ordering_key}, ${row.input}, ${row.context},
 		${row.idempotency_key}, ${row.priority}, ${row.state}, ${dueMs}, 0, '', ${row.sent_at_ms},
 		${row.schema_version}, ${row.retry}, ${row.place}, ${row.worker}, ${row.started_ms},
-		${row.group_key}, ${row.job_key}, ${row.schedule})`;
+		${row.group_key}, ${row.job_key}, ${row.schedule}, ${row.version}, ${row.since_version}, ${row.run_ms})`;
 }
 
 const jobRows = rowSource<JobRow>({
@@ -107,6 +113,9 @@ const jobRows = rowSource<JobRow>({
 	group_key: 'text',
 	job_key: 'text',
 	schedule: 'text',
+	version: 'bigint',
+	since_version: 'bigint',
+	run_ms: 'bigint',
 });
 
 const newJobs: BatchKind<JobRow> = {
@@ -115,7 +124,7 @@ const newJobs: BatchKind<JobRow> = {
 		${intoJobs}
 		select id, service, operation, ordering_key, input, context, idempotency_key, priority, state,
 			coalesce(at_ms, ${serverNow(dialect)} + after_ms), 0, '', sent_at_ms, schema_version, retry,
-			place, worker, started_ms, group_key, job_key, schedule
+			place, worker, started_ms, group_key, job_key, schedule, version, since_version, run_ms
 		from ${jobRows(rows, dialect)}`,
 };
 

@@ -1,4 +1,6 @@
+import type { VersionRange } from '../../call/operation-versions.ts';
 import type { Priority } from '../../context/context.ts';
+import type { WorkOrigin } from '../../context/identity.ts';
 import { isFlotillaError } from '../../errors/flotilla-error.ts';
 import type { Limits } from '../../limits.ts';
 import { type RetryPolicy, retryDelayMs, withDefaults } from '../../work/retry-policy.ts';
@@ -9,8 +11,10 @@ export interface NewJob {
 	readonly id: string;
 	/** The called service. */
 	readonly service: string;
-	/** The address of the command: `mailer@1/receipt`. */
+	/** The lasting address of the command, which also names its lane: `mailer@1/receipt`. */
 	readonly operation: string;
+	/** The major versions of the contract that can read the input. */
+	readonly versions: VersionRange;
 	/** Jobs with the same key for the same service run one after another; `undefined` for no order. */
 	readonly orderingKey: string | undefined;
 	/** The input in wire form, as JSON; empty for none. */
@@ -38,6 +42,7 @@ export interface Job
 	extends Omit<NewJob, 'due' | 'sentAtMs' | 'group' | 'jobKey' | 'keepsExisting'> {
 	/** The idempotency key of all its calls. */
 	readonly idempotencyKey: string;
+	readonly origin: WorkOrigin;
 	/** The time from which on it may be called; 0 for at once. */
 	readonly dueMs: number;
 	/** Its place in line: the time at which it was found to be due. */
@@ -100,6 +105,14 @@ export function decide(
 	// A deploy is no failure of the job, however often it interrupts one.
 	if (isFlotillaError(cause) && cause.details.isShutdown === true)
 		return { state: 'retrying', delayMs: 0, attempts: job.attempts, error };
+	// During an update, the instances of the newer version will run it.
+	if (isFlotillaError(cause) && cause.details.isNewer === true)
+		return {
+			state: 'retrying',
+			delayMs: jobLimits.newerVersionDelayMs,
+			attempts: job.attempts,
+			error,
+		};
 	const attempts = job.attempts + 1;
 	if (isRejected) return { state: 'rejected', delayMs: 0, attempts, error };
 	const policy = withDefaults(job.retry, {

@@ -1,5 +1,6 @@
 import { type Administration, administerServices } from '../../admin/administer.ts';
 import { type AdministeredQueue, changeQueue, readQueue } from '../../admin/administered-queue.ts';
+import { lastingAddress } from '../../context/identity.ts';
 import type { Operation } from '../../contract/compile-operations.ts';
 import type { LaneOptions } from '../../contract/definition.ts';
 import { sql } from '../../database/sql.ts';
@@ -76,7 +77,9 @@ async function readLanes(
 		return {
 			command: address,
 			isPaused: paused.rows.some(({ operation }) => operation === laneNameOf(address)),
-			running: Number(started.rows.find(({ operation }) => operation === address)?.jobs ?? 0),
+			running: Number(
+				started.rows.find(({ operation }) => operation === lastingAddress(address))?.jobs ?? 0,
+			),
 			concurrency,
 			perSecond,
 			concurrencyPerGroup,

@@ -1,5 +1,7 @@
 /** Fixed bounds of jobs. */
 export const jobLimits = {
+	/** Delay after an instance has claimed a job of a newer major version, which does not count as an attempt. */
+	newerVersionDelayMs: 2_000,
 	/** How far in the future a job may be due, and how long a saga may wait: 10 years. */
 	delayMaxMs: 315_576_000_000,
 	/** Rejected jobs that one statement deletes, and jobs of one service that ask for their sagas at once. */

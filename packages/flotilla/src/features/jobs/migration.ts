@@ -1,3 +1,4 @@
+import { inEachDialect, lastingSql, versionSql } from '../../database/address-sql.ts';
 import type { Migration } from '../../database/migration.ts';
 import { storedIdInSql, tenantInSql } from '../../database/tenant-ids.ts';
 import type { Dialect } from '../../host/database.ts';
@@ -92,6 +93,29 @@ drop index concurrently if exists flotilla_jobs_by_key;
 `,
 };
 
+/**
+ * `operation` becomes the lasting address, with the versions beside it. `run_ms` is the time of the run of a schedule. A job that
+ * still has its `versioned_key` may have begun: see `WorkOrigin.hasVersionedIds`.
+ */
+const identities: Migration = {
+	name: 'flotilla-0054-job-identities',
+	compatible: false,
+	sql: inEachDialect((dialect) => {
+		const time =
+			dialect === 'sqlite'
+				? "substr(idempotency_key, instr(idempotency_key, ' ') + 1)"
+				: "substring(idempotency_key from ' ([0-9]+)')";
+		return `
+alter table flotilla_jobs add column version bigint not null default 1;
+alter table flotilla_jobs add column since_version bigint;
+alter table flotilla_jobs add column run_ms bigint;
+alter table flotilla_jobs add column versioned_key text;
+update flotilla_jobs set versioned_key = idempotency_key,
+	version = ${versionSql(dialect, 'operation')}, operation = ${lastingSql(dialect, 'operation')},
+	run_ms = case when (id like 'every/%' or id like 'schedule/%') and idempotency_key like '% %' then cast(${time} as bigint) end;`;
+	}),
+};
+
 /** See `Job.operatorRetries`. `successor_key` is the job key of a schedule that was replaced during a run. */
 const handovers: Migration = {
 	name: 'flotilla-0070-job-handovers',
@@ -133,6 +157,7 @@ export const jobsMigrations: readonly Migration[] = [
 	retryPolicies,
 	lanes,
 	laneIndexes,
+	identities,
 	handovers,
 	tenantKeys,
 ];

@@ -5,7 +5,8 @@ import { isSkipped, keyOfRun, nextRun } from './schedule.ts';
 import { timesOf } from './timing.ts';
 
 const sweep = { id: 'every/sweep', next: timesOf({ everyMs: 10_000 }) };
-const due = { dueMs: 20_000, idempotencyKey: 'every/sweep 20000' };
+const origin = { kind: 'schedule', atMs: 20_000 } as const;
+const due = { dueMs: 20_000, idempotencyKey: 'every/sweep 20000', origin };
 const at = (nowMs: number) => ({ nowMs, missedRuns: 3 });
 const failed = (delayMs: number): Decision => ({
 	state: 'retrying',
@@ -19,6 +20,7 @@ test('a schedule runs next at its next time, and the times in between are left o
 	assert.deepEqual(nextRun(sweep, due, { state: 'ended' }, at(21_000)), {
 		...next,
 		dueMs: 30_000,
+		runMs: 30_000,
 		idempotencyKey: 'flotilla:job:every/sweep 30000',
 	});
 	assert.equal(nextRun(sweep, due, { state: 'ended' }, at(95_000)).dueMs, 100_000);
@@ -36,7 +38,7 @@ test('a failed run is tried again under its key, until the next one takes its pl
 
 test("with `missed: 'all'` each time gets its run and its retries, up to a limit", () => {
 	const all = { ...sweep, missed: 'all' } as const;
-	const job = { dueMs: 20_000, idempotencyKey: keyOfRun(sweep.id, 20_000) };
+	const job = { dueMs: 20_000, idempotencyKey: keyOfRun(sweep.id, 20_000), origin };
 	const nextAt = (nowMs: number) => nextRun(all, job, { state: 'ended' }, at(nowMs)).dueMs;
 	assert.deepEqual([21_000, 45_000, 59_999, 60_000].map(nextAt), [30_000, 30_000, 30_000, 40_000]);
 	assert.equal(nextAt(1e12), 1e12 - 20_000);

@@ -1,4 +1,4 @@
-import { keyPrefixes, scheduledAtMs } from '../../call/made-keys.ts';
+import { reservedKeyPrefix } from '../../context/identity.ts';
 import type { Timing } from '../../service/timing.ts';
 import type { RetryPolicy } from '../../work/retry-policy.ts';
 import type { Decision, Job } from './job.ts';
@@ -7,15 +7,17 @@ import type { NextTime } from './timing.ts';
 
 /**
  * A command that runs at certain times. It is a job that never ends: after each run it waits for its next
- * time, so that runs do not overlap. The idempotency key of a run contains its time.
+ * time, so that runs do not overlap. Each run has its own idempotency key.
  */
 export interface Schedule {
 	/** The id of its job: `every/closeDay` if the implementation declares it, `schedule/0197…` if it was enqueued. */
 	readonly id: string;
 	/** The called service. */
 	readonly service: string;
-	/** The address of the command. */
+	/** The lasting address of the command. */
 	readonly operation: string;
+	/** The major version of its contract. */
+	readonly version: number;
 	readonly next: NextTime;
 	readonly missed?: Timing['missed'] | undefined;
 	readonly retry: RetryPolicy | undefined;
@@ -25,6 +27,8 @@ export interface Schedule {
 export interface Run {
 	readonly dueMs: number;
 	readonly idempotencyKey: string;
+	/** The time of the run, which its retries keep. */
+	readonly runMs: number | undefined;
 	readonly attempts: number;
 	readonly error: string;
 }
@@ -32,10 +36,11 @@ export interface Run {
 /** Stored in job ids and idempotency keys, so they must not change. */
 const declaredPrefix = 'every/';
 export const enqueuedPrefix = 'schedule/';
+export const jobKeyPrefix: string = `${reservedKeyPrefix}job:`;
 
 /** The idempotency key of the run that is due at a time. */
 export function keyOfRun(id: string, dueMs: number): string {
-	return `${keyPrefixes.job}${id} ${dueMs}`;
+	return `${jobKeyPrefix}${id} ${dueMs}`;
 }
 
 export function scheduleId(command: string): string {
@@ -73,20 +78,27 @@ export function isSkipped(
  */
 export function nextRun(
 	{ id, next, missed }: Pick<Schedule, 'id' | 'next' | 'missed'>,
-	job: Pick<Job, 'dueMs' | 'idempotencyKey'>,
+	job: Pick<Job, 'dueMs' | 'idempotencyKey' | 'origin'>,
 	decision: Decision,
 	{ nowMs, missedRuns }: { readonly nowMs: number; readonly missedRuns: number },
 ): Run {
 	const { idempotencyKey } = job;
+	const runMs = job.origin.atMs;
 	const dueMs =
 		missed === 'all'
-			? nextMissed(next, scheduledAtMs(idempotencyKey) ?? nowMs, nowMs, missedRuns)
+			? nextMissed(next, runMs ?? nowMs, nowMs, missedRuns)
 			: next(Math.max(nowMs, job.dueMs));
 	const error = decision.state === 'ended' ? '' : decision.error;
 	if (decision.state === 'retrying' && (missed === 'all' || nowMs + decision.delayMs < dueMs)) {
-		return { dueMs: nowMs + decision.delayMs, idempotencyKey, attempts: decision.attempts, error };
+		return {
+			dueMs: nowMs + decision.delayMs,
+			idempotencyKey,
+			runMs,
+			attempts: decision.attempts,
+			error,
+		};
 	}
-	return { dueMs, idempotencyKey: keyOfRun(id, dueMs), attempts: 0, error };
+	return { dueMs, idempotencyKey: keyOfRun(id, dueMs), runMs: dueMs, attempts: 0, error };
 }
 
 /** The time after `lastMs`; or, if more than `most` times have passed since, the first of the latest `most`. */

@@ -1,3 +1,4 @@
+import { lastingAddress } from '../../context/identity.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { AnyImplementation, Service } from '../../service/service.ts';
 import { problemOfRetryPolicy } from '../../work/retry-policy.ts';
@@ -27,8 +28,11 @@ export function schedulesOf(
 		try {
 			const compiled = compileTiming(timing);
 			checkNewTiming(timing);
-			const { service, address: operation } = command;
-			return [{ id: scheduleId(name), service, operation, ...compiled, retry: timing.retry }];
+			const { service, version } = command;
+			const operation = lastingAddress(command.address);
+			return [
+				{ id: scheduleId(name), service, operation, version, ...compiled, retry: timing.retry },
+			];
 		} catch (error) {
 			throw invalid(contract.name, name, (error as Error).message);
 		}

@@ -58,6 +58,7 @@ export class Store {
 		const jobs = Array.from(
 			{ length: count },
 			(): PlacedJob => ({
+				versions: { version: 1, since: 1 },
 				id: `${++this.#sent}`,
 				service: 'mailer',
 				operation,

@@ -1,9 +1,9 @@
+import type { FailedWork } from '../../admin/failed-work.ts';
 import {
 	type FailedWorkStores,
 	failedWorkStores,
 	stillFailed,
 } from '../../admin/failed-work-store.ts';
-import type { FailedWork } from '../../work/failed-work.ts';
 import { failedProjectionId, failureStateOf, type Generation } from './generations.ts';
 import type { ServiceProjections } from './service-projections.ts';
 

@@ -1,9 +1,9 @@
+import { reportFailure } from '../../admin/failed-work.ts';
 import { backgroundContext } from '../../context/background.ts';
 import { runInContext } from '../../context/current.ts';
 import { TraceContext } from '../../context/trace-context.ts';
 import { errorText } from '../../errors/error-text.ts';
 import type { SqlSession } from '../../host/database.ts';
-import { reportFailure } from '../../work/failed-work.ts';
 import { withDefaults } from '../../work/retry-policy.ts';
 import type { Page, PageEvent } from '../event-streaming/log-pages.ts';
 import { isSameMark, type Mark, markAt } from '../events/epochs.ts';

@@ -5,7 +5,7 @@ import { setBased } from '../../database/set-based.ts';
 import { identifier, type Sql, sql } from '../../database/sql.ts';
 import type { Database, SqlSession } from '../../host/database.ts';
 import { attemptsMigration, sweepAttempts } from '../../work/attempt-store.ts';
-import { idempotencyMigrations } from '../../work/idempotency-store.ts';
+import { idempotencyMigrations } from '../../work/idempotency-migrations.ts';
 import { alignCursor } from '../events/backfill.ts';
 import { erasePerson } from '../events/mentions.ts';
 import { messagingMigrations } from '../events/migrations.ts';

@@ -1,6 +1,7 @@
 import { type Administration, administerServices } from '../../admin/administer.ts';
 import { type AdministeredQueue, changeQueue, readQueue } from '../../admin/administered-queue.ts';
 import { applyToRows, type BulkTable, selectRows } from '../../admin/bulk-table.ts';
+import type { FailedWork } from '../../admin/failed-work.ts';
 import {
 	type FailedWorkStores,
 	failedWorkStores,
@@ -21,7 +22,7 @@ import { tenantOf } from '../../context/origin.ts';
 import { tenantOfId } from '../../context/tenant-ids.ts';
 import { list, sql } from '../../database/sql.ts';
 import type { SqlRow, SqlSession } from '../../host/database.ts';
-import type { FailedWork } from '../../work/failed-work.ts';
+import { commandOfRow } from '../../service/stored-commands.ts';
 import {
 	type SagaAction,
 	type SagaDetails,
@@ -122,7 +123,7 @@ function changeOne(
 	});
 }
 
-const columns = sql`id, operation, state, ${shownState} as shown, outcome, attempts, error,
+const columns = sql`id, operation, version, state, ${shownState} as shown, outcome, attempts, error,
 	owner, wake_at_ms, began_at_ms, changed_at_ms, context`;
 
 /** Each page reads the table. An index by time would spare operators that, at the cost of every saga. */
@@ -165,7 +166,7 @@ function listFailed(
 	return page.select(session, { from, orderBy: ['id'] }, (row) => ({
 		kind: 'saga',
 		id: String(row.id),
-		name: String(row.operation),
+		name: commandOfRow(row),
 		state: row.shown === 'failed' ? 'failed' : 'retrying',
 		attempts: Number(row.attempts),
 		error: String(row.error),
@@ -204,7 +205,7 @@ function described(row: SqlRow): SagaSummary {
 	return {
 		id: String(row.id),
 		tenant: tenantOf(String(row.context)) ?? tenantOfId(String(row.id)),
-		command: String(row.operation),
+		command: commandOfRow(row),
 		state: row.shown as SagaSummary['state'],
 		reason: reasonOf(String(row.outcome)),
 		isOpen: row.state !== 'ended',

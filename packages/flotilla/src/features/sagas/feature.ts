@@ -17,8 +17,8 @@ import type { Peer } from '../../transport/incoming-request.ts';
 import { boundMembers } from '../../work/bound-members.ts';
 import { callingCommand, callingContext, requireDatabase } from '../../work/calling-context.ts';
 import type { CommandRunner } from '../../work/command.ts';
-import { livingSagasHandler } from '../../work/saga-records.ts';
 import type { AdministeredSagas } from './administration.ts';
+import { livingSagas, livingSagasHandler } from './living-sagas.ts';
 import { sagasMigrations } from './migration.ts';
 import type { RunningService, ServiceSagas } from './service-sagas.ts';
 
@@ -52,6 +52,8 @@ class SagasFeature implements FeatureInstance {
 
 	constructor(parts: FeatureParts) {
 		this.#parts = parts;
+		for (const unit of parts.units.values())
+			unit.livingHolders = (holders) => livingSagas(holders, parts.peers);
 	}
 
 	environmentOf({ contract }: Service, commands: CommandRunner | undefined): object {

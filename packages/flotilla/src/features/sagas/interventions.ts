@@ -1,8 +1,8 @@
 // The changes that operators, transactions and parents make to sagas. Each takes at most 1_000 ids, and returns those that it has changed.
 
 import { list, type Sql, sql } from '../../database/sql.ts';
+import { terminated } from '../../errors/recorded-errors.ts';
 import type { SqlSession } from '../../host/database.ts';
-import { terminated } from '../../work/deferred-results.ts';
 import type { Rejection } from './saga.ts';
 import { type ResponseParts, respond } from './saga-response.ts';
 import { type BegunSaga, toSaga } from './saga-store.ts';

@@ -1,3 +1,4 @@
+import { inEachDialect, lastingSql, positionSql, versionSql } from '../../database/address-sql.ts';
 import type { Migration } from '../../database/migration.ts';
 import { tenantInSql } from '../../database/tenant-ids.ts';
 import type { Dialect } from '../../host/database.ts';
@@ -87,6 +88,50 @@ create table flotilla_saga_versions (version text primary key, at_ms bigint not 
 `,
 };
 
+/** The origin of a saga's call, which earlier releases spelled into its idempotency key. */
+function callerSql(dialect: Dialect): string {
+	const isSqlite = dialect === 'sqlite';
+	const objectOf = (fields: string): string =>
+		isSqlite
+			? `json_patch('{}', json_object(${fields}))`
+			: `json_strip_nulls(json_build_object(${fields}))`;
+	const has = (...prefixes: string[]): string =>
+		`(${prefixes.map((one) => `idempotency_key like 'flotilla:${one}%'`).join(' or ')})`;
+	const after = (text: string): string =>
+		`substr(idempotency_key, ${positionSql(dialect, 'idempotency_key', text)} + 1)`;
+	const isRun = `${has('job:every/', 'job:schedule/')} and idempotency_key like '% %'`;
+	const origin = objectOf(`
+		'kind', case when ${isRun} then 'schedule' when ${has('job:')} then 'job' when ${has('step:')} then 'step'
+			when ${has('guests:', 'members:')} then 'service' else 'client' end,
+		'atMs', case when ${has('fresh:')} then began_at_ms
+			when ${isRun} then cast(${isSqlite ? after(' ') : "substring(idempotency_key from ' ([0-9]+)')"} as bigint) end,
+		'holder', case when ${has('step:', 'guests:', 'members:')} and idempotency_key like '%@%' then ${after('@')} end,
+		'takesGuests', ${isSqlite ? `json(case when ${has('guests:')} then 'true' end)` : `case when ${has('guests:')} then true end`}`);
+	const version = versionSql(dialect, 'operation');
+	const caller = objectOf(`'origin', ${origin}, 'version', ${version}, 'since', ${version}`);
+	return `case when not ${has('saga:')} then cast(${caller} as text) end`;
+}
+
+/**
+ * `operation` becomes the lasting address, with the versions of the input beside it. `caller` is a `SagaCaller`. A saga that
+ * does not sleep may have begun a step: see `WorkOrigin.hasVersionedIds`.
+ */
+const identities: Migration = {
+	name: 'flotilla-0055-saga-identities',
+	compatible: false,
+	sql: inEachDialect(
+		(dialect) => `
+alter table flotilla_sagas add column version bigint not null default 1;
+alter table flotilla_sagas add column since_version bigint;
+alter table flotilla_sagas add column caller text;
+alter table flotilla_sagas add column has_versioned_ids bigint not null default 0;
+update flotilla_sagas set caller = ${callerSql(dialect)},
+	version = ${versionSql(dialect, 'operation')}, operation = ${lastingSql(dialect, 'operation')},
+	has_versioned_ids = case when run = 0 or attempts > 0 or state not in ('sleeping', 'ended') then 1 else 0 end
+where state <> 'expected';`,
+	),
+};
+
 /** See `BegunSaga.operatorRetries` and `Entry.codeDigest`. */
 const provenance: Migration = {
 	name: 'flotilla-0071-saga-provenance',
@@ -104,18 +149,24 @@ const tenantIds: Migration = {
 };
 
 function listingSagas(dialect: Dialect): string {
-	return `
-insert into flotilla_earlier_ids select 'saga', id, ${tenantInSql(dialect, 'context')} from flotilla_sagas;
-create index flotilla_sagas_of_tenants on flotilla_sagas (id)
-	where replace(id, '@tenant=', '') <> id and substr(id, length(id) - 7) <> '@tenant=';
-`;
+	return `insert into flotilla_earlier_ids select 'saga', id, ${tenantInSql(dialect, 'context')} from flotilla_sagas;`;
 }
+
+/** Shows whether any tenant has a saga: see `TenantIds`. */
+const tenantsIndex: Migration = {
+	name: 'flotilla-0064-sagas-of-tenants-index',
+	transaction: false,
+	sql: `create index concurrently if not exists flotilla_sagas_of_tenants on flotilla_sagas (id)
+	where replace(id, '@tenant=', '') <> id and substr(id, length(id) - 7) <> '@tenant=';`,
+};
 
 export const sagasMigrations: readonly Migration[] = [
 	table,
 	signals,
 	schemaVersions,
 	runs,
+	identities,
 	provenance,
 	tenantIds,
+	tenantsIndex,
 ];

@@ -35,7 +35,7 @@ export function checkerOf(
 	const environment = new Proxy(members, {
 		get: (_, name) => (Object.hasOwn(members, name) ? Reflect.get(members, name) : inert),
 	});
-	const commands = sagaCommandsOf(contract, service.implement(environment as never));
+	const commands = sagaCommandsOf(service, service.implement(environment as never));
 	return (journal) =>
 		checkReplay(JSON.parse(journal), { host, limits, log: silent, commands, attempts });
 }

@@ -1,3 +1,4 @@
+import { lastingAddress } from '../../context/identity.ts';
 import { sagaLimits } from './limits.ts';
 
 /**
@@ -43,7 +44,11 @@ export class Places {
 
 	take({ operation, depth, id }: Lane & { readonly id: string }, nowMs: number): void {
 		const key = keyOf({ operation, depth });
-		const lane = this.#lanes.get(key) ?? { operation, depth, sinceMs: new Map() };
+		const lane = this.#lanes.get(key) ?? {
+			operation: lastingAddress(operation),
+			depth,
+			sinceMs: new Map(),
+		};
 		this.#lanes.set(key, lane);
 		lane.sinceMs.set(id, nowMs);
 	}
@@ -58,7 +63,7 @@ export class Places {
 }
 
 export function keyOf({ operation, depth }: Lane): string {
-	return `${depth} ${operation}`;
+	return `${depth} ${lastingAddress(operation)}`;
 }
 
 function slowOf(sinceMs: ReadonlyMap<string, number> | undefined, nowMs: number): string[] {

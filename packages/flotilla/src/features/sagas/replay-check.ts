@@ -1,3 +1,4 @@
+import { lastingAddress } from '../../context/identity.ts';
 import { errorText } from '../../errors/error-text.ts';
 import { FlotillaError, isFlotillaError } from '../../errors/flotilla-error.ts';
 import { Attempt } from './attempt.ts';
@@ -21,7 +22,7 @@ export type ReplayVerdict =
 	  };
 
 export interface ReplayCheckParts extends Omit<SagaCallsParts, 'spans'> {
-	/** The commands of the version, by address. */
+	/** The commands of the version, by lasting address. */
 	readonly commands: ReadonlyMap<string, SagaCommand>;
 	readonly attempts: Attempts;
 }
@@ -31,7 +32,7 @@ export async function checkReplay(
 	{ saga, entries }: StoredSaga,
 	parts: ReplayCheckParts,
 ): Promise<ReplayVerdict> {
-	const command = parts.commands.get(saga.operation);
+	const command = parts.commands.get(lastingAddress(saga.operation));
 	if (command === undefined)
 		return { verdict: 'incompatible', problem: 'this version does not have its command' };
 	const calls = new SagaCalls(saga, command, { ...parts, spans: { add: () => {} } });

@@ -1,28 +1,28 @@
 import { CallContext } from '../../call/call-context.ts';
 import type { Logger } from '../../call/logger.ts';
-import { keyPrefixes } from '../../call/made-keys.ts';
-import { upcastInput } from '../../call/sent-input.ts';
 import { Cancellation, unlessCancelled } from '../../context/cancellation.ts';
 import { runInContext } from '../../context/current.ts';
 import { hex } from '../../context/hex.ts';
 import { uuidV8 } from '../../context/identifiers.ts';
+import { derivedKey, lastingAddress, type WorkOrigin } from '../../context/identity.ts';
 import { readOrigin } from '../../context/origin.ts';
+import { givenId } from '../../context/tenant-ids.ts';
 import { TraceContext } from '../../context/trace-context.ts';
 import type { Operation } from '../../contract/compile-operations.ts';
-import type { Contract } from '../../contract/contract.ts';
 import { DeclaredError, isDeclaredError } from '../../contract/declared-error.ts';
 import { type Effect, FlotillaError } from '../../errors/flotilla-error.ts';
+import { compensated } from '../../errors/recorded-errors.ts';
 import type { Host } from '../../host/host.ts';
 import type { Limits } from '../../limits.ts';
 import type { SagaStep } from '../../service/saga.ts';
-import type { AnyHandler, AnyImplementation } from '../../service/service.ts';
+import { type ServedVersions, servedVersionsOf } from '../../service/served-versions.ts';
+import type { AnyHandler, AnyImplementation, Service } from '../../service/service.ts';
 import type { SpanRing } from '../../telemetry/spans.ts';
 import { recordOfError, recordOfResult } from '../../work/command-record.ts';
-import { compensated } from '../../work/deferred-results.ts';
-import { incompatible } from './incompatibility.ts';
+import { currentInput } from './current-input.ts';
 import type { Rejection } from './saga.ts';
-import { inputOf, type SagaResponse } from './saga-response.ts';
-import type { BegunSaga } from './saga-store.ts';
+import type { SagaResponse } from './saga-response.ts';
+import { type BegunSaga, inputOf } from './saga-store.ts';
 import { stepShape } from './step-span.ts';
 import { earlierNameOf, partNameOf } from './stored-names.ts';
 
@@ -30,17 +30,20 @@ import { earlierNameOf, partNameOf } from './stored-names.ts';
 export interface SagaCommand {
 	readonly operation: Operation;
 	readonly handler: AnyHandler;
+	readonly versions: ServedVersions;
 }
 
-/** The commands of a service with their handlers, by address. */
+/** The commands of a service with their handlers, by lasting address. */
 export function sagaCommandsOf(
-	{ operations }: Contract,
+	service: Service,
 	{ commands = {} }: AnyImplementation,
 ): ReadonlyMap<string, SagaCommand> {
 	const found = new Map<string, SagaCommand>();
-	for (const operation of operations.values()) {
+	for (const versions of servedVersionsOf(service).values()) {
+		const operation = versions.current;
 		const handler = operation.kind === 'command' ? commands[operation.name] : undefined;
-		if (handler !== undefined) found.set(operation.address, { operation, handler });
+		if (handler !== undefined)
+			found.set(lastingAddress(operation.address), { operation, handler, versions });
 	}
 	return found;
 }
@@ -71,24 +74,17 @@ export class SagaCalls {
 		this.#command = command;
 		this.#parts = parts;
 		this.#origin = readOrigin(saga.context);
-		this.call = this.#callWith(inputOf(saga), saga.idempotencyKey);
+		this.call = this.#callWith(inputOf(saga), saga.idempotencyKey, this.#originOfCall);
+	}
+
+	get versions(): ServedVersions {
+		return this.#command.versions;
 	}
 
 	/** Calls the handler. */
 	async run(): Promise<unknown> {
-		const { operation, handler } = this.#command;
-		const current = upcastInput(operation, this.call.sent);
-		if ('problem' in current) {
-			const isNewer = current.cause === 'newer';
-			throw incompatible({ problem: `its input ${current.problem}`, isNewer });
-		}
-		const checked = await operation.input?.check(current.value);
-		if (checked?.issues !== undefined) {
-			const { path, message } = checked.issues[0] ?? {};
-			const problem = `its input does not match the contract (${path || 'the value'}: ${message})`;
-			throw incompatible({ problem });
-		}
-		return runInContext(this.call, handler, checked?.value as never, this.call as never);
+		const input = await currentInput(this.#saga, this.versions);
+		return runInContext(this.call, this.#command.handler, input as never, this.call as never);
 	}
 
 	/** Aborts the steps in flight, and those that would follow. */
@@ -176,24 +172,33 @@ export class SagaCalls {
 
 	/** @throws {FlotillaError} The result does not match the contract. */
 	async result(result: unknown): Promise<SagaResponse> {
-		const { outcome, value } = await recordOfResult(this.call, '', result);
-		return { outcome, value };
+		return recordOfResult(this.call, result);
 	}
 
 	/** @throws {FlotillaError} The data of the error does not match the contract. */
 	rejection(rejection: Rejection): SagaResponse {
 		if ('reason' in rejection) return { outcome: compensated, value: rejection.reason };
-		const error = new DeclaredError(this.#saga.operation, rejection.code, rejection.data);
-		const { outcome, value } = recordOfError(this.call, '', error);
-		return { outcome, value };
+		const error = new DeclaredError(this.call.operation.address, rejection.code, rejection.data);
+		return recordOfError(this.call, error);
 	}
 
 	#callOf(part: string): CallContext {
 		const { id, run, idempotencyKey } = this.#saga;
 		// A journal of an earlier release keeps the keys with which its steps have called.
-		if (run === 0) return this.#callWith([id, earlierNameOf(part)], idempotencyKey);
-		const key = `${keyPrefixes.step}${hex(this.#digestOf(part))}@${this.call.saga}`;
-		return this.#callWith(undefined, key);
+		if (run === 0)
+			return this.#callWith([id, earlierNameOf(part)], idempotencyKey, this.#originOfCall);
+		const origin = this.#held({ kind: 'step' });
+		return this.#callWith(undefined, derivedKey(hex(this.#digestOf(part)), origin), origin);
+	}
+
+	get #originOfCall(): WorkOrigin {
+		return this.#held(this.#saga.caller?.origin ?? { kind: 'service' });
+	}
+
+	/** The records of all that the saga calls last until it has ended. */
+	#held(origin: WorkOrigin): WorkOrigin {
+		const { id, hasVersionedIds } = this.#saga;
+		return { ...origin, holder: `${this.#command.operation.service}/${id}`, hasVersionedIds };
 	}
 
 	#digestOf(part: string): Uint8Array {
@@ -201,7 +206,7 @@ export class SagaCalls {
 		return this.#parts.host.crypto.hmac(idempotencyKey, JSON.stringify([id, run, part]));
 	}
 
-	#callWith(input: unknown, idempotencyKey: string): CallContext {
+	#callWith(input: unknown, idempotencyKey: string, origin: WorkOrigin): CallContext {
 		const { depth, schemaVersion } = this.#saga;
 		const { host, log } = this.#parts;
 		const { trace = TraceContext.root(host.random), principal } = this.#origin;
@@ -222,7 +227,8 @@ export class SagaCalls {
 			isExternal: false,
 			onlyRecorded: false,
 			sent: { input, schemaVersion },
-			saga: `${this.#command.operation.service}/${this.#saga.id}`,
+			origin,
+			journaledAs: givenId(this.#saga.id),
 			cancellation: new Cancellation(),
 			host,
 			logger: log,

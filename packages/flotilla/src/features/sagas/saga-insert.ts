@@ -1,3 +1,4 @@
+import { lastingAddress, versionIn } from '../../context/identity.ts';
 import { batched, rowSource } from '../../database/batched-rows.ts';
 import { serverNow } from '../../database/shared-clock.ts';
 import { type Sql, sql } from '../../database/sql.ts';
@@ -18,12 +19,14 @@ export async function insertSaga(
 	const statement = sql`
 		${intoSagas}
 		values (${row.id}, ${row.operation}, ${row.input}, ${row.schema_version}, ${row.context}, ${row.depth},
-			${row.idempotency_key}, ${row.owner}, ${row.parent}, ${row.parent_run}, ${row.input_digest}, ${now}, ${now}, ${firstValues})
+			${row.idempotency_key}, ${row.owner}, ${row.parent}, ${row.parent_run}, ${row.input_digest},
+			${row.version}, ${row.since_version}, ${row.caller}, ${now}, ${now}, ${firstValues})
 		on conflict (id) do update set operation = excluded.operation, input = excluded.input,
 			schema_version = excluded.schema_version, context = excluded.context, depth = excluded.depth,
 			idempotency_key = excluded.idempotency_key, owner = excluded.owner, parent = excluded.parent,
 			parent_run = excluded.parent_run, input_digest = excluded.input_digest,
-			 began_at_ms = excluded.began_at_ms, changed_at_ms = excluded.changed_at_ms,
+			version = excluded.version, since_version = excluded.since_version, caller = excluded.caller,
+			began_at_ms = excluded.began_at_ms, changed_at_ms = excluded.changed_at_ms,
 			state = 'running', wake_at_ms = 0
 		where flotilla_sagas.state = 'expected'`;
 	const insert = isExpectedNew ? batched(statement, { kind: newSagas, rows: [row] }) : statement;
@@ -41,7 +44,8 @@ export function expectedSaga(id: string, now: Sql, onConflict: Sql): Sql {
 
 const intoSagas = sql`
 	insert into flotilla_sagas (id, operation, input, schema_version, context, depth, idempotency_key, owner,
-		parent, parent_run, input_digest, began_at_ms, changed_at_ms, state, outcome, epoch, run, wake_at_ms, attempts, bugs, error)`;
+		parent, parent_run, input_digest, version, since_version, caller,
+		began_at_ms, changed_at_ms, state, outcome, epoch, run, wake_at_ms, attempts, bugs, error)`;
 
 const firstValues = sql`'running', '', 1, 1, 0, 0, 0, ''`;
 
@@ -49,7 +53,10 @@ function rowOf(saga: OwnedSaga) {
 	const { id, operation, input, context, depth, owner } = saga;
 	return {
 		id,
-		operation,
+		operation: lastingAddress(operation),
+		version: versionIn(operation),
+		since_version: saga.since,
+		caller: saga.caller && JSON.stringify(saga.caller),
 		input,
 		schema_version: saga.schemaVersion,
 		context,
@@ -76,6 +83,9 @@ const sagaRows = rowSource<SagaRow>({
 	parent: 'text',
 	parent_run: 'bigint',
 	input_digest: 'text',
+	version: 'bigint',
+	since_version: 'bigint',
+	caller: 'text',
 });
 
 const newSagas: BatchKind<SagaRow> = {
@@ -83,6 +93,6 @@ const newSagas: BatchKind<SagaRow> = {
 	write: (rows, dialect) => sql`
 		${intoSagas}
 		select id, operation, input, schema_version, context, depth, idempotency_key, owner, parent, parent_run, input_digest,
-			${serverNow(dialect)}, ${serverNow(dialect)}, ${firstValues}
+			version, since_version, caller, ${serverNow(dialect)}, ${serverNow(dialect)}, ${firstValues}
 		from ${sagaRows(rows, dialect)}`,
 };

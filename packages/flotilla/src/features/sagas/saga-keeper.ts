@@ -33,8 +33,10 @@ export interface SagaKeeperParts {
 	readonly starter: SagaStarter;
 	readonly count: SagaCount;
 	readonly versions: CodeVersions;
-	/** The commands of this version, by address. */
+	/** The commands of this version, by lasting address. */
 	readonly commands: ReadonlyMap<string, unknown>;
+	/** The major version of the contract. */
+	readonly version: number;
 	readonly clock: Clock;
 	readonly log: Logger;
 	readonly limits: Limits;
@@ -133,13 +135,13 @@ export class SagaKeeper {
 
 	/** Takes idle sagas, as far as there is room. Returns the time until the next poll. */
 	async #takeIdle(): Promise<number> {
-		const { database, owner, owners, runner, commands, clock } = this.#parts;
+		const { database, owner, owners, runner, commands, version, clock } = this.#parts;
 		await this.#parts.versions.remember();
 		const living = (await owners?.find()) ?? [];
 		const others = living.filter((one) => one !== owner);
 		const limit = runner.count + sagaLimits.takeoverBatchSize;
 		const fullLanes = runner.places.full(clock.monotonicMs());
-		const by = { others, fullLanes, limit, commands: [...commands.keys()] };
+		const by = { others, fullLanes, limit, version, commands: [...commands.keys()] };
 		const now = sharedNow(database, clock);
 		const { found, nowMs, nextMs } = await database.snapshot(
 			(session) => findIdleSagas(session, { now, ...by }),

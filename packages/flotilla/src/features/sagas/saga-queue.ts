@@ -42,17 +42,19 @@ export async function findIdleSagas(
 		readonly now: Sql;
 		/** The other living instances. */
 		readonly others: readonly string[];
-		/** The addresses of the commands that this version has. */
+		/** The lasting addresses of the commands that this version has. */
 		readonly commands: readonly string[];
+		/** The major version of its contract. */
+		readonly version: number;
 		readonly fullLanes: readonly Lane[];
 		readonly limit: number;
 	},
 ): Promise<IdleSagas> {
-	const { now, others, commands, fullLanes, limit } = by;
+	const { now, others, commands, version, fullLanes, limit } = by;
 	const hasRoom = fullLanes.reduce(
 		(left, { operation, depth }) =>
 			sql`${left} and not (operation = ${operation} and depth = ${depth})`,
-		sql`operation in (${list(['', ...commands])})`,
+		sql`operation in (${list(['', ...commands])}) and coalesce(since_version, version) <= ${version}`,
 	);
 	const due = forEachState(
 		(state) => sql`

@@ -1,3 +1,4 @@
+import { reportFailure } from '../../admin/failed-work.ts';
 import { stackOf } from '../../call/failure.ts';
 import { runInContext } from '../../context/current.ts';
 import { runTag } from '../../database/reading.ts';
@@ -7,8 +8,8 @@ import { storableText, stringOf } from '../../errors/error-text.ts';
 import type { Database, SqlSession } from '../../host/database.ts';
 import type { Host } from '../../host/host.ts';
 import type { Limits } from '../../limits.ts';
+import type { ServedVersions } from '../../service/served-versions.ts';
 import type { Telemetry } from '../../telemetry/telemetry.ts';
-import { reportFailure } from '../../work/failed-work.ts';
 import { recordExpiry } from '../../work/unit-of-work.ts';
 import { compensateChild } from './interventions.ts';
 import { type Changes, Journal } from './journal.ts';
@@ -30,6 +31,7 @@ export interface SagaRecorderParts {
 	/** Called when a saga has ended. */
 	readonly onEnded: (saga: OwnedSaga, caller: CallerRecord | undefined) => void;
 	readonly limits: Limits;
+	readonly commands: ResponseParts['commands'];
 }
 
 type Decided<Next> = Decision & { readonly next: Next };
@@ -48,8 +50,9 @@ export class SagaRecorder {
 	}
 
 	get responseParts(): ResponseParts {
-		const { host, limits } = this.#parts;
+		const { host, limits, commands } = this.#parts;
 		return {
+			commands,
 			now: this.now,
 			crypto: host.crypto,
 			expiresAtMs: recordExpiry(host.clock.wallMs(), limits),
@@ -106,7 +109,7 @@ export class SagaRecorder {
 				return this.#enter(saga, journal, { state, suspension: decision, shape: journal.shape });
 			}
 			case 'continue':
-				return this.#renew(saga, journal, decision);
+				return this.#renew(saga, journal, decision, calls.versions);
 			case 'retry':
 			case 'fail':
 				return this.#recordFailure(saga, journal, decision, calls);
@@ -141,7 +144,9 @@ export class SagaRecorder {
 			? await calls.result(decision.result)
 			: calls.rejection(decision.rejection);
 		const outcome = isCompleted ? completedOutcome : JSON.stringify(decision.rejection);
-		const next = { state: 'ended', outcome, response: JSON.stringify(response) } as const;
+		const { version } = calls.versions;
+		const stored = JSON.stringify(version === 1 ? response : { ...response, version });
+		const next = { state: 'ended', outcome, response: stored } as const;
 		let caller: CallerRecord | undefined;
 		await this.#enter(saga, journal, next, async (session) => {
 			caller = await respond(session, saga, response, this.responseParts);
@@ -149,11 +154,16 @@ export class SagaRecorder {
 		this.#parts.onEnded(saga, caller);
 	}
 
-	#renew(saga: OwnedSaga, journal: Journal, decision: Decided<'continue'>): Promise<void> {
+	#renew(
+		saga: OwnedSaga,
+		journal: Journal,
+		decision: Decided<'continue'>,
+		{ version, inputSince: since }: ServedVersions,
+	): Promise<void> {
 		const { host } = this.#parts;
 		const inputDigest = inputDigestOf(saga, host.crypto);
 		return this.#enter(saga, journal, { state: 'running' }, (session) =>
-			renewSaga({ run: runTag(session) }, saga.id, { ...decision, inputDigest }),
+			renewSaga({ run: runTag(session) }, saga.id, { ...decision, inputDigest, version, since }),
 		);
 	}
 

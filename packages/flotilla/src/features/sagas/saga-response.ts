@@ -1,21 +1,20 @@
 import { digestOf } from '../../call/input-digest.ts';
-import { isJobOrStepKey, keyPrefixes } from '../../call/made-keys.ts';
+import { overlap, type VersionRange } from '../../call/operation-versions.ts';
+import { clientOrigin, identityOfWork, lastingAddress, traitsOf } from '../../context/identity.ts';
 import { readOrigin } from '../../context/origin.ts';
 import type { Sql } from '../../database/sql.ts';
 import type { Cryptography } from '../../host/cryptography.ts';
 import type { SqlSession } from '../../host/database.ts';
-import { succeeded } from '../../work/command-record.ts';
+import type { ServedVersions } from '../../service/served-versions.ts';
+import { recordIn, succeeded } from '../../work/command-record.ts';
 import { commandKey } from '../../work/idempotency-key.ts';
-import {
-	type IdempotencyRecord,
-	type RecordKey,
-	replaceRecord,
-} from '../../work/idempotency-store.ts';
-import type { BegunSaga } from './saga-store.ts';
+import type { CommandForms, IdempotencyRecord } from '../../work/idempotency-record.ts';
+import { type RecordKey, replaceRecord } from '../../work/idempotency-store.ts';
+import { type BegunSaga, inputOf } from './saga-store.ts';
 import { signalParent } from './signals.ts';
 
 /** The result or the error with which a saga ends. */
-export type SagaResponse = Omit<IdempotencyRecord, 'inputDigest'>;
+export type SagaResponse = Pick<IdempotencyRecord, 'outcome' | 'value'>;
 
 /** The idempotency record of the command that has called a saga. */
 export interface CallerRecord {
@@ -28,6 +27,8 @@ export interface ResponseParts {
 	readonly crypto: Cryptography;
 	/** The expiry time of a new record. */
 	readonly expiresAtMs: number;
+	/** By lasting address. */
+	readonly commands: ReadonlyMap<string, { readonly versions: ServedVersions }>;
 }
 
 /**
@@ -38,37 +39,50 @@ export async function respond(
 	session: SqlSession,
 	saga: BegunSaga,
 	response: SagaResponse,
-	{ now, crypto, expiresAtMs }: ResponseParts,
+	{ now, crypto, expiresAtMs, commands }: ResponseParts,
 ): Promise<CallerRecord | undefined> {
 	await signalParent(session, saga, JSON.stringify(response), now);
-	const { idempotencyKey, operation } = saga;
-	if (idempotencyKey.startsWith(keyPrefixes.saga)) return undefined;
+	const { idempotencyKey, operation, caller } = saga;
+	if (caller === undefined) return undefined;
 	const { principal } = readOrigin(saga.context);
-	const inputDigest = inputDigestOf(saga, crypto);
-	const caller = {
-		operation: { address: operation },
+	const identity = identityOfWork(operation, principal, caller.origin);
+	const call = {
+		identity,
 		principal,
 		idempotencyKey,
-		tenantOfKey: isJobOrStepKey(idempotencyKey) ? undefined : principal?.tenant,
 		takesGuests: false,
 		priority: 'normal',
 	} as const;
-	const key = commandKey(caller, inputDigest, crypto);
+	const key = commandKey(call, undefined, crypto);
 	// A job has succeeded however its saga ends. When it is called again, it must not fail.
-	const isHidden = idempotencyKey.startsWith(keyPrefixes.job) && response.outcome !== succeeded;
-	const record = {
-		...(isHidden ? { outcome: succeeded, value: undefined } : response),
-		inputDigest,
-	};
+	const isHidden = !traitsOf(caller.origin).awaitsResult && response.outcome !== succeeded;
+	const versions = commands.get(lastingAddress(operation))?.versions;
+	const called = { ...caller, inputDigest: inputDigestOf(saga, crypto) };
+	const record = recordIn(
+		inVersion(called, versions ?? called),
+		isHidden ? { outcome: succeeded, value: undefined } : response,
+		versions,
+	);
 	replaceRecord(session, key, record, expiresAtMs);
 	return { key, record };
 }
 
-/** The digest of the input with which a saga was called. */
-export function inputDigestOf(saga: BegunSaga, crypto: Cryptography): string {
-	return saga.inputDigest ?? digestOf(inputOf(saga), saga.idempotencyKey, crypto);
+/** The command that has called a saga, as the version that ends the saga sees it. */
+function inVersion(called: CommandForms, { version, since }: VersionRange): CommandForms {
+	const { inputDigest, older } = called;
+	if (version < called.version || overlap(called, { version, since }))
+		return { inputDigest, version, since, older };
+	return {
+		inputDigest: '',
+		version,
+		since,
+		older: older ?? { version: called.version, inputDigest },
+	};
 }
 
-export function inputOf({ input }: Pick<BegunSaga, 'input'>): unknown {
-	return input === '' ? undefined : JSON.parse(input);
+/** The digest of the input with which a saga was called. */
+export function inputDigestOf(saga: BegunSaga, crypto: Cryptography): string {
+	const { idempotencyKey, caller } = saga;
+	const origin = caller?.origin ?? clientOrigin;
+	return saga.inputDigest ?? digestOf(inputOf(saga), { idempotencyKey, origin }, crypto);
 }

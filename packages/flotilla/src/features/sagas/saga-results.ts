@@ -1,13 +1,16 @@
 import type { Context } from '../../context/context.ts';
+import { lastingAddress } from '../../context/identity.ts';
 import { givenId } from '../../context/tenant-ids.ts';
 import type { Operation } from '../../contract/compile-operations.ts';
 import { DeclaredError } from '../../contract/declared-error.ts';
 import { checkNow } from '../../contract/schema.ts';
 import { sql } from '../../database/sql.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
+import { recordedError } from '../../errors/recorded-errors.ts';
 import type { Database, SqlSession } from '../../host/database.ts';
 import type { SagaStatus } from '../../service/saga-control.ts';
-import { stoppedSagaError, succeeded } from '../../work/command-record.ts';
+import { convertsResponses, type ServedVersions } from '../../service/served-versions.ts';
+import { succeeded } from '../../work/command-record.ts';
 import type { DeferredResults } from '../../work/deferred-results.ts';
 import type { RecordKey } from '../../work/idempotency-store.ts';
 import type { SagaResponse } from './saga-response.ts';
@@ -48,13 +51,17 @@ export async function awaitResult(
 		readonly database: Database;
 		readonly results: DeferredResults;
 		readonly context: Context;
+		readonly versions: ServedVersions | undefined;
 	},
 ): Promise<unknown> {
 	const { database, results, context } = parts;
 	for (;;) {
 		using waiting = results.watch(endKey(id), context);
 		const response = await database.snapshot((session) => findResponse(session, command, id));
-		if (response !== undefined) return resultOf(command, id, response);
+		if (response !== undefined) {
+			checkSameMeaning(id, response, parts.versions);
+			return resultOf(command, id, response);
+		}
 		const why = await waiting.changed;
 		const { reason } = context.cancellation;
 		if (reason === undefined && why !== 'leave') continue;
@@ -67,15 +74,32 @@ async function findResponse(
 	session: SqlSession,
 	command: Operation,
 	id: string,
-): Promise<SagaResponse | undefined> {
+): Promise<VersionedResponse | undefined> {
 	const { rows } = await session.query(sql`
-		select state, response from flotilla_sagas
-		where id = ${id} and operation = ${command.address}`);
+		select state, response, version from flotilla_sagas
+		where id = ${id} and operation = ${lastingAddress(command.address)}`);
 	const [saga] = rows;
 	// Earlier releases stored no response.
 	if (saga === undefined || (saga.state === 'ended' && saga.response === null))
 		throw sagaNotFound(command, givenId(id));
-	return saga.state === 'ended' ? JSON.parse(String(saga.response)) : undefined;
+	if (saga.state !== 'ended') return undefined;
+	return { version: Number(saga.version), ...JSON.parse(String(saga.response)) };
+}
+
+/** A response, and the major version of the code that has ended its saga. */
+type VersionedResponse = SagaResponse & { readonly version: number };
+
+/** A schema does not show another unit, but a conversion between the two versions does. */
+function checkSameMeaning(
+	id: string,
+	response: VersionedResponse,
+	versions?: ServedVersions,
+): void {
+	const older = versions?.older.get(response.version);
+	if (older === undefined || !convertsResponses(older)) return;
+	if (recordedError(older.operation.address, response) !== undefined) return;
+	const message = `The saga ${givenId(id)} has ended in ${older.operation.address}, whose response cannot be converted to this version.`;
+	throw new FlotillaError('FLOTILLA_RESULT_OF_OTHER_VERSION', message, { effect: 'none' });
 }
 
 export function sagaNotFound({ address }: Operation, id: string): FlotillaError {
@@ -104,7 +128,7 @@ export function settledOf(
 	| { readonly error: DeclaredError | FlotillaError }
 	| { readonly problem: string } {
 	const { outcome, value } = response;
-	const stopped = stoppedSagaError(command, response);
+	const stopped = recordedError(command.address, response);
 	if (stopped !== undefined) return { error: stopped };
 	const schema = outcome === succeeded ? command.output : command.errors.get(outcome)?.data;
 	const checked = schema === undefined ? { value } : checkNow(schema, value);

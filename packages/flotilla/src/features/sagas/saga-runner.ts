@@ -1,17 +1,18 @@
 import type { CallPipeline } from '../../call/call-pipeline.ts';
 import type { Logger } from '../../call/logger.ts';
 import { sleep } from '../../call/sleep.ts';
-import type { Operation } from '../../contract/compile-operations.ts';
+import { lastingAddress, versionIn } from '../../context/identity.ts';
 import { databaseLimits } from '../../database/limits.ts';
 import { FlotillaError, isFlotillaError } from '../../errors/flotilla-error.ts';
 import type { Host } from '../../host/host.ts';
 import { InFlight } from '../../host/in-flight.ts';
 import type { Limits } from '../../limits.ts';
+import type { StoredCommands } from '../../service/stored-commands.ts';
 import type { SpanRing } from '../../telemetry/spans.ts';
 import type { UnitOfWork } from '../../work/unit-of-work.ts';
 import { Attempt } from './attempt.ts';
 import type { Attempts } from './handle.ts';
-import { incompatibilityOf } from './incompatibility.ts';
+import { incompatibilityOf, incompatible } from './incompatibility.ts';
 import { type Changes, Journal, type StoredCommand } from './journal.ts';
 import { sagaLimits } from './limits.ts';
 import { Places } from './places.ts';
@@ -28,7 +29,7 @@ export interface SagaRunnerParts {
 	/** The commands of this version, by address. */
 	readonly commands: ReadonlyMap<string, SagaCommand>;
 	/** The operations of the services that it needs, by address. */
-	readonly needed: ReadonlyMap<string, Operation>;
+	readonly needed: StoredCommands;
 	readonly calls: Pick<CallPipeline, 'invoke'>;
 	/** Called when a saga must be resumed, now or after a delay. */
 	readonly released: () => void;
@@ -114,7 +115,7 @@ export class SagaRunner {
 
 	#run({ saga, entries }: StoredSaga): void {
 		const { host, commands, limits, released } = this.#parts;
-		const command = commands.get(saga.operation);
+		const command = commands.get(lastingAddress(saga.operation));
 		if (!this.#hasStarted || this.#isClosed) return;
 		if (this.#running.has(saga.id) || command === undefined) return;
 		const nowMs = host.clock.monotonicMs();
@@ -263,9 +264,15 @@ export class SagaRunner {
 
 	#send({ command, input, schemaVersion }: StoredCommand): Promise<unknown> {
 		const { needed, calls } = this.#parts;
-		const operation = needed.get(command);
-		if (operation !== undefined) return calls.invoke(operation, input, { schemaVersion });
-		throw new TypeError(`A compensation calls ${command}, which this version does not need.`);
+		const version = versionIn(command);
+		const found = needed.find(command, { version, since: version, schemaVersion });
+		if (found === undefined)
+			throw new TypeError(`A compensation calls ${command}, which this version does not need.`);
+		if ('operation' in found) return calls.invoke(found.operation, input, { schemaVersion });
+		throw incompatible({
+			...found,
+			problem: `a compensation cannot be sent, because ${found.problem}`,
+		});
 	}
 
 	#warnIfLong({ id, operation }: OwnedSaga, before: number, steps: number): void {

@@ -1,8 +1,8 @@
 import type { CallContext } from '../../call/call-context.ts';
 import { digestOf } from '../../call/input-digest.ts';
-import { keyPrefixes } from '../../call/made-keys.ts';
 import type { Context } from '../../context/context.ts';
 import { uuidV7 } from '../../context/identifiers.ts';
+import { addressIn, lastingAddress, reservedKeyPrefix } from '../../context/identity.ts';
 import { originOf } from '../../context/origin.ts';
 import { givenId, type Owner, principalFor } from '../../context/tenant-ids.ts';
 import type { Operation } from '../../contract/compile-operations.ts';
@@ -19,6 +19,7 @@ import type { Host } from '../../host/host.ts';
 import type { Limits } from '../../limits.ts';
 import type { CommandRunner } from '../../work/command.ts';
 import type { NextInput } from './saga.ts';
+import type { SagaCommand } from './saga-calls.ts';
 import type { SagaCount } from './saga-count.ts';
 import { claimEarlierId } from './saga-ids.ts';
 import { insertSaga } from './saga-insert.ts';
@@ -33,7 +34,9 @@ export interface SagaStarterParts {
 	readonly owner: string;
 	/** `undefined` when no other instance shares the database. */
 	readonly owners: SagaOwners | undefined;
-	readonly callers: Pick<CommandRunner, 'delegate'>;
+	readonly callers: Pick<CommandRunner, 'delegate' | 'formsOf'>;
+	/** By lasting address. */
+	readonly commands: ReadonlyMap<string, SagaCommand>;
 	readonly runner: SagaRunner;
 	readonly database: Database;
 	readonly ids: TenantIds;
@@ -98,9 +101,14 @@ export class SagaStarter {
 		const whose = { tenant: call.principal?.tenant, isStated: true };
 		const { id } = await ids.resolve(separateReads(database), whose, commandId);
 		await owners?.enter();
-		const stored = this.#completed(call) ?? { input, schemaVersion: call.sent.schemaVersion };
+		const { inputDigest, ...forms } = this.#parts.callers.formsOf(call);
+		const stored = this.#asSent(call, inputDigest) ?? {
+			...this.#versionsOf(operation),
+			...(this.#completed(call) ?? { input, schemaVersion: call.sent.schemaVersion }),
+		};
 		const begun = { id, ...stored, context: originOf(call), depth, idempotencyKey };
-		const saga = owned({ ...begun, operation: operation.address, run: 1 }, owner);
+		const caller = { ...forms, origin: call.origin };
+		const saga = owned({ ...begun, caller, run: 1 }, owner);
 		this.#uncommitted.set(id, host.clock.monotonicMs());
 		let isNew = false;
 		try {
@@ -169,19 +177,30 @@ export class SagaStarter {
 		throw new FlotillaError('FLOTILLA_OVERLOADED', message);
 	}
 
+	/** An input that was converted from an older version is stored as it was sent, so that a rollback can continue the saga. */
+	#asSent(
+		{ operation, forwarding }: CallContext,
+		inputDigest: string,
+	): Pick<BegunSaga, 'operation' | 'input' | 'schemaVersion' | 'inputDigest'> | undefined {
+		if (forwarding === undefined) return undefined;
+		const { version, sent } = forwarding;
+		if (version >= (this.#versionsOf(operation).since ?? version)) return undefined;
+		const input = JSON.stringify(sent.input) ?? '';
+		const { schemaVersion } = sent;
+		return { operation: addressIn(version, operation.address), input, schemaVersion, inputDigest };
+	}
+
 	/** The input of a call with its defaults, if its schema has any. */
-	#completed({
-		operation,
-		input,
-		sent,
-		idempotencyKey,
-	}: CallContext): Pick<BegunSaga, 'input' | 'schemaVersion' | 'inputDigest'> | undefined {
+	#completed(
+		call: CallContext,
+	): Pick<BegunSaga, 'input' | 'schemaVersion' | 'inputDigest'> | undefined {
+		const { operation, input, sent } = call;
 		if (!operation.input?.transforms) return undefined;
 		const checked = checkNow(operation.input, input);
 		if (checked.issues !== undefined || !isFixedPoint(operation.input, checked.value))
 			return undefined;
 		const json = JSON.stringify(checked.value);
-		const inputDigest = digestOf(sent.input, idempotencyKey, this.#parts.host.crypto);
+		const inputDigest = digestOf(sent.input, call, this.#parts.host.crypto);
 		return { input: json, schemaVersion: schemaVersionOf(operation), inputDigest };
 	}
 
@@ -192,17 +211,22 @@ export class SagaStarter {
 		const unique = uuidV7(host.clock, host.random);
 		const saga = {
 			id: id ?? ids.fresh(whose.tenant, unique),
-			operation: command.address,
+			...this.#versionsOf(command),
 			input,
 			schemaVersion,
 			context: originOf({ trace: context.trace, principal }),
 			depth: parent === undefined ? 0 : parent.depth + 1,
-			idempotencyKey: `${keyPrefixes.saga}${unique}`,
+			idempotencyKey: `${reservedKeyPrefix}saga:${unique}`,
 			run: 1,
 			parent,
 		};
 		const hasRoom = runner.isOpen && runner.places.room(saga, host.clock.monotonicMs()) > 0;
 		return owned(saga, hasRoom && (owners?.stay() ?? true) ? owner : '');
+	}
+
+	#versionsOf({ address }: Operation): Pick<BegunSaga, 'operation' | 'since'> {
+		const since = this.#parts.commands.get(lastingAddress(address))?.versions.inputSince;
+		return { operation: address, since };
 	}
 
 	/** Nothing reports a rollback, so the entries expire. */
@@ -230,7 +254,7 @@ function owned(saga: BegunSaga, owner: string): OwnedSaga {
 async function checkSameCommand(session: SqlSession, { id, operation }: BegunSaga): Promise<void> {
 	const { rows } = await session.query(sql`select operation from flotilla_sagas where id = ${id}`);
 	const other = rows[0]?.operation;
-	if (other === operation) return;
+	if (other === lastingAddress(operation)) return;
 	const message = `The saga ${operation} did not start: its id '${givenId(id)}' belongs to a saga of ${other}. Give the ids of each command a prefix.`;
 	throw new FlotillaError('FLOTILLA_INPUT_INVALID', message, { effect: 'none' });
 }

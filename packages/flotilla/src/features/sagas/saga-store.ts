@@ -1,3 +1,5 @@
+import type { VersionRange } from '../../call/operation-versions.ts';
+import type { WorkOrigin } from '../../context/identity.ts';
 import { batched, forKey, rowSource } from '../../database/batched-rows.ts';
 import type { Writer } from '../../database/session.ts';
 import { setBased } from '../../database/set-based.ts';
@@ -5,6 +7,8 @@ import { serverNow } from '../../database/shared-clock.ts';
 import { list, type Sql, sql } from '../../database/sql.ts';
 import { FlotillaError, isFlotillaError } from '../../errors/flotilla-error.ts';
 import type { BatchKind, SqlRow, SqlSession } from '../../host/database.ts';
+import { commandOfRow } from '../../service/stored-commands.ts';
+import type { CommandForms } from '../../work/idempotency-record.ts';
 import type { Changes, Entry } from './journal.ts';
 import type { NextInput, Progress, Rejection } from './saga.ts';
 import { type SagaState, stepStateOf, storedState } from './stored-names.ts';
@@ -13,12 +17,23 @@ import type { Suspension } from './waits.ts';
 /** Runs the writes of a transaction. A database server need not wait for each of them. */
 export type Writes = Pick<Writer, 'run'>;
 
+/** The command that waits for a saga, in the versions in which it was called. */
+export interface SagaCaller extends Omit<CommandForms, 'inputDigest'> {
+	readonly origin: WorkOrigin;
+}
+
 /** A saga as it was started, or has continued as new. */
 export interface BegunSaga extends NextInput {
 	/** The id that its starter chose, or the `commandId` of its command, with its tenant: see `storedId`. */
 	readonly id: string;
-	/** The address of the command. */
+	/** The address of the command, in the version of the input. */
 	readonly operation: string;
+	/** The oldest major version that can read the input; that of `operation` if absent. */
+	readonly since?: number | undefined;
+	/** Absent if a transaction has started the saga. */
+	readonly caller?: SagaCaller | undefined;
+	/** See `WorkOrigin.hasVersionedIds`. */
+	readonly hasVersionedIds?: true | undefined;
 	/** The trace and the principal of the command, as JSON. */
 	readonly context: string;
 	/** The number of calls and sagas above the command. */
@@ -125,11 +140,18 @@ function nextColumns(next: NextState, now: Sql): Sql {
 export async function renewSaga(
 	t: Writes,
 	id: string,
-	{ input, schemaVersion, inputDigest }: NextInput & { readonly inputDigest: string },
+	{
+		input,
+		schemaVersion,
+		inputDigest,
+		version,
+		since,
+	}: NextInput & VersionRange & { readonly inputDigest: string },
 ): Promise<void> {
 	await t.run`
 		update flotilla_sagas
-		set run = run + 1, input = ${input}, schema_version = ${schemaVersion}, input_digest = ${inputDigest}
+		set run = run + 1, input = ${input}, schema_version = ${schemaVersion}, input_digest = ${inputDigest},
+			version = ${version}, since_version = ${since}, has_versioned_ids = 0
 		where id = ${id}`;
 	await t.run`${setBased(sql`delete from flotilla_saga_steps where saga = ${id}`)}`;
 	await t.run`delete from flotilla_saga_signals where saga = ${id} and name like 'flotilla:%'`;
@@ -226,7 +248,10 @@ export function toSaga(row: SqlRow, isOrphan = false): OwnedSaga {
 	const isCompensating = row.state === 'undoing' || (row.state === 'blocked' && outcome !== '');
 	return {
 		id: String(row.id),
-		operation: String(row.operation),
+		operation: commandOfRow(row),
+		since: Number(row.since_version ?? row.version),
+		caller: row.caller === null ? undefined : JSON.parse(String(row.caller)),
+		hasVersionedIds: Number(row.has_versioned_ids) === 1 || undefined,
 		input: String(row.input),
 		schemaVersion: Number(row.schema_version),
 		context: String(row.context),
@@ -257,4 +282,8 @@ export function toEntry(row: SqlRow): Entry {
 		codeDigest: row.code_digest == null ? undefined : Number(row.code_digest),
 		number: Number(row.number),
 	};
+}
+
+export function inputOf({ input }: Pick<BegunSaga, 'input'>): unknown {
+	return input === '' ? undefined : JSON.parse(input);
 }

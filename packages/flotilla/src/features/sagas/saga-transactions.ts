@@ -158,7 +158,7 @@ export class SagaTransaction implements TransactionRun {
 		if (
 			isOwn &&
 			context instanceof CallContext &&
-			context.saga !== undefined &&
+			context.command?.isJournaled &&
 			context.commandId === id
 		)
 			throw invalid(subject, 'a saga cannot cancel itself. Throw a declared error instead');

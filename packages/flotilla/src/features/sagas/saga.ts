@@ -1,3 +1,4 @@
+import { lastingAddress } from '../../context/identity.ts';
 import type { DeclaredError } from '../../contract/declared-error.ts';
 import type { Limits } from '../../limits.ts';
 import { type RetryPolicy, retryDelayMs, withDefaults } from '../../work/retry-policy.ts';
@@ -113,7 +114,7 @@ export function decide(
 
 function rejectionOf(error: DeclaredError, operation: string): Rejection {
 	const { code, data } = error;
-	if (error.operation === operation) return { code, data };
+	if (lastingAddress(error.operation) === lastingAddress(operation)) return { code, data };
 	// An error of a called service is not a result of this command, but will not change either.
 	return { reason: `${error.operation} failed with ${code}, which its saga did not catch.` };
 }

@@ -1,6 +1,7 @@
 import type { CallContext } from '../../call/call-context.ts';
 import type { Context } from '../../context/context.ts';
 import { uuidV7 } from '../../context/identifiers.ts';
+import { lastingAddress } from '../../context/identity.ts';
 import type { Owner } from '../../context/tenant-ids.ts';
 import type { Operation } from '../../contract/compile-operations.ts';
 import { separateReads } from '../../database/single-statement.ts';
@@ -10,6 +11,7 @@ import type { FeatureParts, WithMiddleware } from '../../service/feature.ts';
 import { loggerOf } from '../../service/running-service.ts';
 import type { SagaStatus } from '../../service/saga-control.ts';
 import type { AnyImplementation, Service } from '../../service/service.ts';
+import { StoredCommands } from '../../service/stored-commands.ts';
 import type { CommandRunner } from '../../work/command.ts';
 import type { DeferredResults } from '../../work/deferred-results.ts';
 import type { UnitOfWork } from '../../work/unit-of-work.ts';
@@ -65,7 +67,7 @@ export class ServiceSagas {
 		const { database } = unit;
 		const { clock } = host;
 		const log = loggerOf(telemetry, service.contract.name);
-		const commands = sagaCommandsOf(service.contract, implementation);
+		const commands = sagaCommandsOf(service, implementation);
 		const attempts = this.#attempts;
 		const versions = new CodeVersions(database, clock, parts.codeVersion);
 		const ids = new TenantIds(sagaIds, database);
@@ -95,7 +97,7 @@ export class ServiceSagas {
 			unit,
 			recorder,
 			calls,
-			needed: neededOperations(service),
+			needed: new StoredCommands(parts.app, Object.values(service.needs)),
 			spans: telemetry.spans,
 			released,
 			drained: () => this.#results.leave(),
@@ -105,7 +107,7 @@ export class ServiceSagas {
 		this.#database = database;
 		this.#ids = ids;
 		this.#results = callers.deferredResults;
-		this.keeper = new SagaKeeper({ ...owned, starter });
+		this.keeper = new SagaKeeper({ ...owned, starter, version: service.contract.version });
 		this.#handleParts = handlePartsOf(service, limits);
 		this.#starter = starter;
 		this.#checkParts = common;
@@ -154,7 +156,9 @@ export class ServiceSagas {
 	): Promise<unknown> {
 		if (!isSagaId(id)) throw sagaNotFound(command, id);
 		const found = await this.#ids.resolve(separateReads(this.#database), whose, id);
+		const versions = this.#checkParts.commands.get(lastingAddress(command.address))?.versions;
 		return awaitResult(command, found.id, {
+			versions,
 			database: this.#database,
 			results: this.#results,
 			context,
@@ -180,9 +184,4 @@ export class ServiceSagas {
 		this.#results.recorded(endKey(id));
 		if (parent !== undefined) this.keeper.wake();
 	}
-}
-
-function neededOperations({ needs }: Service): ReadonlyMap<string, Operation> {
-	const operations = Object.values(needs).flatMap((needed) => [...needed.operations.values()]);
-	return new Map(operations.map((operation) => [operation.address, operation]));
 }

@@ -1,3 +1,4 @@
+import { lastingAddress } from '../../context/identity.ts';
 import { list, type Sql, sql } from '../../database/sql.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { Database, SqlSession } from '../../host/database.ts';
@@ -32,7 +33,7 @@ export async function checkSagasAtStart(
 		const sagas = await database.snapshot((session) => readOpenSagas(session, batch));
 		const checks = sagas.map(async (stored) => {
 			const { id, operation } = stored.saga;
-			if (database.shared && !commands.has(operation)) return;
+			if (database.shared && !commands.has(lastingAddress(operation))) return;
 			const result = await checkReplay(stored, parts);
 			if ('problem' in result) found[result.verdict].push(`${operation} ${id}: ${result.problem}`);
 		});
@@ -66,7 +67,7 @@ async function sample(session: SqlSession, count: number): Promise<readonly stri
 	if (some.length <= count) return some;
 	const kinds = await idsOf(sql`
 		select min(id) as id from flotilla_sagas where ${isCandidate}
-		group by operation, schema_version, shape limit ${count}`);
+		group by operation, version, schema_version, shape limit ${count}`);
 	return [...new Set([...kinds, ...some])].slice(0, count);
 }
 

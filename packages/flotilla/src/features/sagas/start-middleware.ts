@@ -1,5 +1,4 @@
 import type { CallContext } from '../../call/call-context.ts';
-import { keyPrefixes } from '../../call/made-keys.ts';
 import { upcastInput } from '../../call/sent-input.ts';
 import type { WithMiddleware } from '../../service/feature.ts';
 import type { Attempts, SagaAttempt } from './handle.ts';
@@ -34,8 +33,8 @@ function start(): void {}
 
 function isStarting(current: SagaAttempt | undefined): boolean {
 	if (current === undefined || current.journal.size > 0) return false;
-	const { idempotencyKey, run, rejection } = current.saga;
-	return idempotencyKey.startsWith(keyPrefixes.saga) && run === 1 && rejection === undefined;
+	const { caller, run, rejection } = current.saga;
+	return caller === undefined && run === 1 && rejection === undefined;
 }
 
 /** The call of an attempt has the input as it was stored. */

@@ -4,7 +4,7 @@ import { FlotillaError } from '../../errors/flotilla-error.ts';
 /** Throws if a call cannot become a saga, which outlives the call and runs its handler again. */
 export function checkMayStartSaga({ operation, command, branch }: CallContext): void {
 	const cannot = `${operation.address} cannot begin a saga`;
-	if (command === undefined || operation.idempotent || command.state === 'inSaga') {
+	if (command === undefined || operation.idempotent || command.state === 'journaled') {
 		const message = `${cannot}: it is not a command with idempotency keys.`;
 		throw new FlotillaError('FLOTILLA_TX_OUTSIDE_COMMAND', message);
 	}

@@ -13,7 +13,7 @@ import {
 import type { StepPlan } from './attempt.ts';
 import type { StoredCommand } from './journal.ts';
 import { storedInput } from './saga-input.ts';
-import { inputOf } from './saga-response.ts';
+import { inputOf } from './saga-store.ts';
 
 /** The options of `s.step` and `s.tx`, as plain JavaScript may give them. */
 export interface GivenOptions {

@@ -10,14 +10,14 @@ import { callLimits } from './limits.ts';
 type Run = (input: never, call: never) => unknown;
 
 /**
- * Runs the handlers of jobs in the process that serves them. The response frees the slot and the key of a job, so it waits
+ * Runs the handlers of calls with a `Supervisor` in the process that serves them. The response frees a slot and an ordering key, so it waits
  * until the handler has returned: the timeout only aborts `signal`, and each heartbeat restarts it.
  */
-export class JobCalls {
+export class SupervisedCalls {
 	readonly #clock: Clock;
 	readonly #deadlines: Deadlines;
 	readonly #defaultTimeoutMs: number;
-	/** The latest attempt of each job whose handler has not returned. */
+	/** The latest attempt of each command whose handler has not returned. */
 	readonly #running = new InFlight<string, Promise<unknown>>();
 
 	constructor(clock: Clock, deadlines: Deadlines, defaultTimeoutMs: number) {
@@ -26,16 +26,16 @@ export class JobCalls {
 		this.#defaultTimeoutMs = defaultTimeoutMs;
 	}
 
-	/** Runs a handler. After a lost connection, an earlier attempt of the job may still run here: it waits for that. */
+	/** Runs a handler. After a lost connection, an earlier attempt may still run here: it waits for that. */
 	async run(handler: Run, input: unknown, call: CallContext): Promise<unknown> {
-		const job = `${call.operation.address} ${call.idempotencyKey}`;
+		const id = `${call.operation.address} ${call.idempotencyKey}`;
 		const start = (): Promise<unknown> => this.#attempt(handler, input, call);
-		const attempt = this.#running.get(job)?.then(start, start) ?? start();
-		this.#running.set(job, attempt);
+		const attempt = this.#running.get(id)?.then(start, start) ?? start();
+		this.#running.set(id, attempt);
 		try {
 			return await attempt;
 		} finally {
-			if (this.#running.get(job) === attempt) this.#running.delete(job);
+			if (this.#running.get(id) === attempt) this.#running.delete(id);
 		}
 	}
 
@@ -87,7 +87,7 @@ class Pulse implements Expiring {
 		if (why === 'closing') return;
 		const { operation, cancellation, log } = this.#call;
 		this.#hasTimedOut = true;
-		log.warn('a job has timed out, and keeps its slot until its handler returns', {
+		log.warn('a call has timed out, and keeps its slot until its handler returns', {
 			operation: operation.address,
 			timeoutMs: this.#timeoutMs,
 		});
@@ -123,7 +123,7 @@ class Pulse implements Expiring {
 		this.#unreported = undefined;
 		this.#pause = undefined;
 		if (progress === undefined) return;
-		this.#call.job?.report({ progress });
+		this.#call.supervisor?.report({ progress });
 		if (this.#hasEnded) return;
 		this.#pause = this.#clock.setTimer(callLimits.progressIntervalMs, () => this.#report());
 	}

@@ -70,7 +70,6 @@ const request: fc.Arbitrary<CallRequest> = fc.record(
 				plain,
 			),
 		),
-		operatorRetries: perhaps(fc.integer({ min: 1 })),
 		onlyRecorded: perhaps(fc.constant(true)),
 		followsCommand: perhaps(fc.constant(true)),
 		isAccepted: perhaps(fc.constant(true)),

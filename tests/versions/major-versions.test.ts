@@ -7,6 +7,7 @@ import { setTimeout } from 'node:timers/promises';
 import { type App, app, olderVersion } from 'flotilla';
 import { type Address, type Fleet, run, staticRegistry } from 'flotilla/run';
 import { freePorts } from '../../benchmarks/src/load/ports.ts';
+import { reopenInVersion2 } from './earlier-data.ts';
 import { expectEffects, principalOf } from './testing-effects.ts';
 import {
 	Audit,
@@ -208,3 +209,5 @@ test('a subscriber of another app keeps getting its version of an event, or the 
 	while ((await audit.client(Audit).effects()).length === 0) await setTimeout(20);
 	assert.deepEqual(await audit.client(Audit).effects(), audited);
 });
+
+reopenInVersion2('sqlite');

@@ -7,6 +7,7 @@ import { postgres } from '@flotilla/postgres';
 import { isFlotillaError } from 'flotilla';
 import { type Fleet, run } from 'flotilla/run';
 import { testOnPostgres } from '../crash/on-postgres.ts';
+import { reopenInVersion2 } from './earlier-data.ts';
 import { expectEffects, principalOf } from './testing-effects.ts';
 import { effectsOfPayment, InEuros, till } from './till.ts';
 
@@ -80,3 +81,6 @@ testOnPostgres(
 		await expectEffects(front, expected());
 	},
 );
+
+const skip = !process.env.FLOTILLA_POSTGRES_URL && 'FLOTILLA_POSTGRES_URL is not set';
+reopenInVersion2('postgres', { skip });

@@ -15,6 +15,7 @@ const migrations = [
 const commands = {
 	pay: { input: Due, output: Receipt, errors: { tooMuch: Due.pick({ amount: true }) } },
 	subscribe: { input: Due, output: Receipt },
+	payLater: { input: Due },
 	remindLater: { input: Due },
 	remind: { input: Due },
 	notify: { input: Ref },
@@ -50,8 +51,8 @@ export interface Conditions {
 	readonly waitMs?: number;
 	/** Whether version 2 enqueues the jobs of version 1, which that version can run after a rollback. */
 	readonly keepsOldJobs?: boolean;
-	/** Called between the charge of a payment and its commit, and in the subscriber. It may throw. */
-	readonly reach?: (place: 'charged' | 'audited') => void;
+	/** Called between each charge and its commit, and in the subscriber. It may throw. */
+	readonly reach?: (place: 'charged' | 'subscribed' | 'audited') => void;
 }
 
 const bank = service(Bank, { migrations }, ({ tx, read, currentTenant }) => ({
@@ -90,9 +91,13 @@ function paymentsOf(Payments: typeof InEuros, { waitMs = 0, reach, keepsOldJobs 
 				subscribe: ({ ref, amount }, { commandId: id }) =>
 					saga(async (s) => {
 						await s.sleep('trial', waitMs);
-						await s.step('charge', () => call.bank.charge({ id, ref, cents: centsOf(amount) }));
+						await s.step('charge', async () => {
+							await call.bank.charge({ id, ref, cents: centsOf(amount) });
+							reach?.('subscribed');
+						});
 						return { id, amount };
 					}),
+				payLater: (due) => tx((t) => t.enqueue.payments.pay(due)),
 				remindLater: (due) =>
 					tx((t) =>
 						t.enqueue.payments.remind(keepsOldJobs ? toEuros(due) : due, { delayMs: waitMs }),
@@ -136,6 +141,7 @@ export const conversions = {
 		errors: { tooMuch: (data: never, errors: never) => (errors as Makers).tooMuch(toEuros(data)) },
 	},
 	subscribe: { input: toCents, output: toEuros },
+	payLater: { input: toCents },
 	remindLater: { input: toCents },
 	remind: { input: toCents },
 	paid: { data: toEuros },
@@ -149,6 +155,12 @@ export function partsOf(version: 1 | 2, conditions: Conditions = {}) {
 	if (version === 1) return { bank, payments: paymentsOf(InEuros, conditions), audit };
 	const payments = paymentsOf(InCents as unknown as typeof InEuros, conditions);
 	return { bank, payments, audit, older: olderVersion(InEuros, InCents, conversions) };
+}
+
+/** Version 2 alone, with a subscriber of that version. */
+export function onlyInCents(conditions: Conditions = {}): App {
+	const Payments = InCents as unknown as typeof InEuros;
+	return app('till', [bank, paymentsOf(Payments, conditions), auditOf(Payments, conditions)]);
 }
 
 export function till(version: 1 | 2, conditions?: Conditions): App {

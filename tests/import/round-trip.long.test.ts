@@ -140,3 +140,18 @@ test('a .proto file has the numbers of the lock, and its declarations count once
 });
 
 test('all these modules compile', () => project.compile());
+
+test('secret fields stay secret in the import of each format', async () => {
+	const output = z.object({ key: z.string() });
+	const Keys = contract('keys', {
+		version: 1,
+		commands: { create: { auth: 'operator', http: 'POST /keys', output, secret: ['key'] } },
+	});
+	const document = openApiDocument({ title: 'keys', version: '1', contracts: [Keys] });
+	const files = { json: JSON.stringify(document), proto: exportedProto([Keys], undefined) };
+	for (const [format, text] of Object.entries(files)) {
+		const file = project.write(`keys.${format}`, text);
+		const { contracts } = await project.import(`keys-${format}.ts`, file);
+		assert.deepEqual(contracts[0]?.operations.get('create')?.secret, ['key'], format);
+	}
+});

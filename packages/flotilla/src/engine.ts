@@ -150,6 +150,7 @@ export { makeDataDirectory } from './run/data-directory.ts';
 // The token of a fleet, for the tools of operators.
 export { withToken } from './run/fleet-token.ts';
 export { resolveLimits, resolveLimitTable, shutdownTimeoutMs } from './run/resolve-limits.ts';
+export { storesSecrets } from './service/stored-secrets.ts';
 // The one reader of SQL text.
 export { describe, descriptionOf, textOf } from './sql/describe.ts';
 export type { Description } from './sql/description.ts';

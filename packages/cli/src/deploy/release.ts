@@ -14,6 +14,7 @@ import {
 	WAYS_OUT,
 } from '@flotilla/server/project';
 import type { App } from 'flotilla';
+import { namesFile, storesSecrets } from 'flotilla/engine';
 import { LAUNCHER } from '../build/layout.ts';
 
 /** Everything that the files of a deployment are made from. It holds no secret. */
@@ -23,6 +24,8 @@ export interface Release {
 	readonly storage: Storage;
 	/** Whether the configuration finds its PostgreSQL server itself. FLOTILLA_DATABASE would replace its options. */
 	readonly hasOwnDatabases: boolean;
+	/** Whether a service stores secrets, and the configuration names no file for their key. */
+	readonly needsEncryptionKey: boolean;
 	readonly groups: readonly ProcessGroup[];
 	/** Where the processes send telemetry. With `off`, there is no console either. */
 	readonly telemetry: 'console' | 'configured' | 'off';
@@ -101,6 +104,7 @@ export function releaseOf(
 		app: app.name,
 		storage,
 		hasOwnDatabases: typeof databases === 'object' || typeof databases === 'function',
+		needsEncryptionKey: app.services.some(storesSecrets) && !namesFile(settings.encryptionKey),
 		telemetry: telemetryOf(settings),
 		hasAlertWebhook: settings.alertWebhook !== undefined,
 		groups,
@@ -163,11 +167,13 @@ export function registryOf(release: Release): string | undefined {
 }
 
 /** Returns the variables that an operator must provide. */
-export function secretsOf({ storage, hasOwnDatabases, mesh }: Release): readonly string[] {
+export function secretsOf(release: Release): readonly string[] {
+	const { storage, hasOwnDatabases, needsEncryptionKey, mesh } = release;
 	return [
 		...(mesh ? [] : ['FLOTILLA_FLEET_TOKEN']),
 		'FLOTILLA_ADMIN_TOKEN',
 		...(storage === 'postgres' && !hasOwnDatabases ? ['FLOTILLA_DATABASE'] : []),
+		...(needsEncryptionKey ? ['FLOTILLA_ENCRYPTION_KEY'] : []),
 	];
 }
 

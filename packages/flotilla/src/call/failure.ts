@@ -2,6 +2,7 @@ import type { DeclaredErrorType, Operation } from '../contract/compile-operation
 import { DeclaredError, isDeclaredError } from '../contract/declared-error.ts';
 import type { Checked, Issue } from '../contract/schema.ts';
 import { checkNow } from '../contract/schema.ts';
+import { withoutSecrets } from '../contract/secret-fields.ts';
 import { withoutLoss } from '../contract/union-values.ts';
 import { wireForm } from '../contract/wire-form.ts';
 import { type ErrorCode, errorTable, isErrorCode } from '../errors/error-table.ts';
@@ -36,12 +37,14 @@ export function failureOf(
 /** The error for an input or output that does not match its schema. */
 export function invalid(
 	code: 'FLOTILLA_INPUT_INVALID' | 'FLOTILLA_OUTPUT_INVALID',
-	{ address }: Operation,
+	operation: Operation,
 	/** The subject of the message: `The input`, `The output`, ... */
 	what: string,
-	issues: readonly Issue[],
+	found: readonly Issue[],
 	effect: Effect = 'none',
 ): FlotillaError {
+	const { address } = operation;
+	const issues = code === 'FLOTILLA_OUTPUT_INVALID' ? withoutSecrets(operation, found) : found;
 	const named = issues
 		.slice(0, 3)
 		.map(({ path, message }) => `${path || '(the whole value)'}: ${message}`);

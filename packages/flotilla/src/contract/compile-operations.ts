@@ -34,6 +34,8 @@ export interface Operation {
 	/** The schema of the result, or of each value of a streaming result. */
 	readonly output: WireSchema | undefined;
 	readonly streaming: boolean;
+	/** The secret fields of the output. */
+	readonly secret: readonly string[];
 	readonly errors: ReadonlyMap<string, DeclaredErrorType>;
 	readonly http: HttpOperation | undefined;
 	/** `public`, or the required scopes with spaces between them. */
@@ -110,6 +112,7 @@ const knownKeys = [
 	'description',
 	'input',
 	'output',
+	'secret',
 	'errors',
 	'http',
 	'grpc',
@@ -207,6 +210,7 @@ function compileOperation(
 		upcasters: upcastersOf(given),
 		output,
 		streaming,
+		secret: given.secret ?? [],
 		errors: compileErrors(address, given.errors ?? {}),
 		http: compileHttp(address, kind, contract, given, { input, output }),
 		auth: given.auth && scopes.join(' '),

@@ -127,6 +127,11 @@ export interface OperationDefinition {
 	readonly input?: Schema;
 	/** Absent when the operation returns nothing. */
 	readonly output?: Schema | StreamOf;
+	/**
+	 * The fields of the output that must not be readable in a database or in telemetry, such as a new API key. The service,
+	 * and each one that needs its contract, then encrypts its idempotency records and saga journals with `encryptionKey`.
+	 */
+	readonly secret?: readonly string[];
 	/** Expected errors, by name: part of the interface, and recorded like any result. */
 	readonly errors?: Readonly<Record<string, Schema | ErrorOf>>;
 	readonly http?: HttpRoute | HttpBinding;
@@ -173,7 +178,7 @@ export interface LaneOptions {
 export interface CommandDefinition extends OperationDefinition, LaneOptions {
 	/**
 	 * Whether running the command twice has the same effect as once. Its results are then not recorded.
-	 * Required for services without a database, and for results that must not be stored, such as tokens.
+	 * Required for services without a database.
 	 * A repetition may come after later commands, so it does not suit a command that overwrites a value.
 	 */
 	readonly idempotent?: boolean;

@@ -25,7 +25,7 @@ export function operationHints(
 	shown: Shown,
 ): object {
 	const { service, name, input, output, errors, timeoutMs } = operation;
-	const { http } = definitionOf(contract, operation);
+	const { http, secret } = definitionOf(contract, operation);
 	const adopt = (json: JsonSchema, part: string) =>
 		components.adopt(json, `${service}.${name}.${part}`);
 	const isInputShown =
@@ -35,6 +35,7 @@ export function operationHints(
 	return {
 		...(typeof http === 'object' && { http }),
 		...(Number.isFinite(timeoutMs) && { timeoutMs }),
+		...(secret && { secret }),
 		...(input && !isInputShown && { input: adopt(input.json, 'input') }),
 		...(output && output.json !== shown.output && { output: adopt(output.json, 'output') }),
 		...(hidden.length > 0 && {

@@ -426,6 +426,12 @@ export const errorTable = {
 		remedy:
 			'Retry it in the version of its first attempt, or read the current state with a query. Do not use a new key.',
 	},
+	FLOTILLA_RESULT_UNREADABLE: {
+		when: 'A command was retried or a saga continues, but its stored result is encrypted with a key that the process lacks.',
+		effect: 'unknown',
+		status: 503,
+		remedy: 'Add the earlier key to `FLOTILLA_ENCRYPTION_KEY`, after the current one. Then retry.',
+	},
 	FLOTILLA_JOB_UNREADABLE: {
 		when: 'The command of an unfinished job was removed, or its input has changed.',
 		effect: 'none',

@@ -86,6 +86,12 @@ export interface RunOptions {
 	 * from other machines only by TLS. A mesh sets this.
 	 */
 	readonly operationsTls?: () => TlsOptions;
+	/**
+	 * Encrypts the stored results of services that serve or need an operation with `secret` fields. They do not start without it.
+	 * A random string of at least 16 characters. With `NEW,OLD` the first encrypts, and both decrypt. `file:/PATH` names a
+	 * file, which is read each second.
+	 */
+	readonly encryptionKey?: string;
 	/** Another host than the real one, for simulations. */
 	readonly host?: Host;
 	/** Sends spans, log lines and metrics to a collector: `openTelemetry({ url })`. By default they stay in memory. */
@@ -116,6 +122,7 @@ const runOptions: OptionNames<RunOptions> = {
 	adminToken: true,
 	adminGateways: true,
 	operationsTls: true,
+	encryptionKey: true,
 	limits: true,
 	host: true,
 	telemetry: true,

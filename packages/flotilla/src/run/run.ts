@@ -2,13 +2,14 @@ import { FlotillaError } from '../errors/flotilla-error.ts';
 import { nearest } from '../errors/nearest.ts';
 import { checkLaneOverrides } from '../features/jobs/lane-overrides.ts';
 import type { Host } from '../host/host.ts';
-import { checkProcessTokens, namesFile } from '../host/secrets.ts';
+import { checkProcessTokens, checkTokens, namesFile, type Tokens } from '../host/secrets.ts';
 import { nodeHost } from '../node/node-host.ts';
 import { observeProcess } from '../node/process-gauges.ts';
 import { type App, addressesServed, contractsOf, isExternalApi } from '../service/app.ts';
 import { isDatabaseGroup } from '../service/database-group.ts';
 import type { FeatureFactory } from '../service/feature.ts';
 import type { Service } from '../service/service.ts';
+import { storesSecrets } from '../service/stored-secrets.ts';
 import { telemetryLimits } from '../telemetry/limits.ts';
 import { Telemetry } from '../telemetry/telemetry.ts';
 import { checkPolicies } from '../transport/discovery/policy.ts';
@@ -113,6 +114,7 @@ async function start(
 		const fleet = new RunningFleet({
 			broker: options.broker,
 			adminToken: secrets.adminToken,
+			encryptionKey: secrets.encryptionKey,
 			adminGateways: options.adminGateways,
 			appDir: options.appDir,
 			isSimulated: options.host !== undefined,
@@ -228,6 +230,7 @@ async function checked(app: App, options: Omit<RunOptions, 'dataDir'>, host: Hos
 		: undefined;
 	const secrets = secretFiles ?? options;
 	checkProcessTokens(secrets.transport?.token, secrets.adminToken);
+	checkEncryptionKey(services, secrets.encryptionKey);
 	checkAdminGateways(options);
 	const rerunShare = checkedShare(options);
 	const names = contractsOf(app).map(({ name }) => name);
@@ -266,8 +269,22 @@ function observersOf(
 	return [...first, ...secrets, ...(telemetry ? [telemetry] : []), ...last];
 }
 
-function hasSecretFiles({ adminToken, transport }: Omit<RunOptions, 'dataDir'>): boolean {
-	return [adminToken, transport?.token, ...Object.values(transport?.tls ?? {})].some(namesFile);
+function hasSecretFiles({
+	adminToken,
+	encryptionKey,
+	transport,
+}: Omit<RunOptions, 'dataDir'>): boolean {
+	return [adminToken, encryptionKey, transport?.token, ...Object.values(transport?.tls ?? {})].some(
+		namesFile,
+	);
+}
+
+function checkEncryptionKey(services: readonly Service[], keys: Tokens | undefined): void {
+	checkTokens("'encryptionKey'", keys);
+	const keyless = keys === undefined ? services.find(storesSecrets) : undefined;
+	if (keyless === undefined) return;
+	const message = `The service '${keyless.contract.name}' handles secret fields, and needs a key to encrypt its stored results. Set 'encryptionKey' or FLOTILLA_ENCRYPTION_KEY to a random string, such as the output of \`openssl rand -hex 32\`, and keep it.`;
+	throw new FlotillaError('FLOTILLA_CONFIGURATION', message);
 }
 
 function checkAdminGateways({ adminGateways, adminToken }: Omit<RunOptions, 'dataDir'>): void {

@@ -28,6 +28,7 @@ import type { FeatureFactory, FeatureInstance, FeatureParts } from '../service/f
 import { missingTransactionMembers } from '../service/feature-members.ts';
 import { startService } from '../service/running-service.ts';
 import type { Service } from '../service/service.ts';
+import { cipherOf } from '../service/stored-secrets.ts';
 import type { Telemetry } from '../telemetry/telemetry.ts';
 import type { DatabaseRegistry } from '../transport/discovery/database-registry.ts';
 import { Peers, type TransportOptions } from '../transport/discovery/peers.ts';
@@ -57,6 +58,7 @@ interface RunningFleetParts {
 	readonly admitting: typeof Admitting | undefined;
 	readonly broker: Broker | undefined;
 	readonly adminToken: Tokens | undefined;
+	readonly encryptionKey: Tokens | undefined;
 	readonly adminGateways: RunOptions['adminGateways'];
 	readonly isSimulated: boolean;
 	readonly appDir: string | undefined;
@@ -150,7 +152,9 @@ export class RunningFleet implements Fleet {
 		});
 		networking?.connectCalls(this.#calls, this.#peers, parts);
 		this.#quarantine = new Quarantine(host.clock);
-		const units = new Map(services.flatMap((service) => this.#unitOf(service)));
+		const units = new Map(
+			services.flatMap((service) => this.#unitOf(service, parts.encryptionKey)),
+		);
 		const calls = this.#calls;
 		const { broker, lockStore, lanes, codeVersion, otherDirectories } = parts;
 		const given = { app, services, units, host, telemetry, peers: this.#peers, broker, calls };
@@ -321,7 +325,7 @@ export class RunningFleet implements Fleet {
 		return load;
 	}
 
-	#unitOf(service: Service): readonly (readonly [string, UnitOfWork])[] {
+	#unitOf(service: Service, keys: Tokens | undefined): readonly (readonly [string, UnitOfWork])[] {
 		const { contract } = service;
 		const database = this.#databases.get(contract.name);
 		if (database === undefined) return [];
@@ -332,6 +336,7 @@ export class RunningFleet implements Fleet {
 			host,
 			telemetry,
 			limits,
+			cipher: cipherOf(service, keys, host.crypto),
 			quarantine: this.#quarantine,
 			admission: this.#calls.admission,
 		});

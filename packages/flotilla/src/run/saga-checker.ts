@@ -1,7 +1,9 @@
 import type { ReplayVerdict } from '../features/sagas/replay-check.ts';
 import { nodeHost } from '../node/node-host.ts';
+import { secretReader } from '../node/secret-file.ts';
 import type { App } from '../service/app.ts';
 import type { Service } from '../service/service.ts';
+import { cipherOf } from '../service/stored-secrets.ts';
 import { resolveLimits } from './resolve-limits.ts';
 import type { RunOptions } from './run-options.ts';
 import { readSettings } from './service-settings.ts';
@@ -20,7 +22,7 @@ export type SagaChecker = (saga: {
  */
 export function sagaChecker(
 	app: App,
-	options: Pick<RunOptions, 'settings' | 'limits'> = {},
+	options: Pick<RunOptions, 'settings' | 'limits' | 'encryptionKey'> = {},
 ): SagaChecker {
 	const host = nodeHost();
 	const limits = resolveLimits(options.limits);
@@ -28,7 +30,15 @@ export function sagaChecker(
 	const open = async (service: Service) => {
 		const { checkerOf } = await import('../features/sagas/offline-check.ts');
 		const settings = await readSettings(app, [service], options.settings, host);
-		return checkerOf(service, { host, limits, settings: settings.get(service.contract.name) });
+		const { encryptionKey: setting } = options;
+		const keys = setting && secretReader("'encryptionKey'", setting)();
+		const cipher = cipherOf(service, keys, host.crypto);
+		return checkerOf(service, {
+			host,
+			limits,
+			cipher,
+			settings: settings.get(service.contract.name),
+		});
 	};
 	return async ({ service: name, journal }) => {
 		const service = app.services.find(({ contract }) => contract.name === name);

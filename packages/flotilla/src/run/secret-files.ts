@@ -4,7 +4,7 @@ import type { FlotillaError } from '../errors/flotilla-error.ts';
 import { BackgroundTask } from '../host/background-task.ts';
 import type { Clock } from '../host/clock.ts';
 import type { TlsOptions } from '../host/network.ts';
-import { checkProcessTokens, namesFile, type Tokens } from '../host/secrets.ts';
+import { checkProcessTokens, checkTokens, namesFile, type Tokens } from '../host/secrets.ts';
 import { keepingLastValid, secretReader } from '../node/secret-file.ts';
 import { secureContext } from '../node/tls-options.ts';
 import type { Telemetry } from '../telemetry/telemetry.ts';
@@ -20,17 +20,25 @@ export class SecretFiles {
 	/** The options of the same names, with the secrets in place of their files. */
 	readonly transport: TransportOptions | undefined;
 	readonly adminToken: Tokens | undefined;
+	readonly encryptionKey: Tokens | undefined;
 	readonly #polls: (() => void)[] = [];
 	#task: BackgroundTask | undefined;
 	#telemetry: Telemetry | undefined;
 
 	/** @throws {FlotillaError} `FLOTILLA_CONFIGURATION`: a file or its secret is unusable. */
-	constructor({ transport, adminToken }: Pick<RunOptions, 'transport' | 'adminToken'>) {
+	constructor({
+		transport,
+		adminToken,
+		encryptionKey,
+	}: Pick<RunOptions, 'transport' | 'adminToken' | 'encryptionKey'>) {
 		const token = this.#followTokens('transport.token', transport?.token, (next) =>
 			checkProcessTokens(next, this.adminToken),
 		);
 		this.adminToken = this.#followTokens('adminToken', adminToken, (next) =>
 			checkProcessTokens(token, next),
+		);
+		this.encryptionKey = this.#followTokens('encryptionKey', encryptionKey, (next) =>
+			checkTokens("'encryptionKey'", next),
 		);
 		const tls = transport?.tls && this.#followTls(transport.tls);
 		this.transport = transport && { ...transport, ...(token && { token }), ...(tls && { tls }) };

@@ -2,6 +2,7 @@ import { checkUnions } from '../contract/check-unions.ts';
 import type { EventType } from '../contract/compile-events.ts';
 import type { Contract } from '../contract/contract.ts';
 import type { OutputOf, Schema } from '../contract/schema.ts';
+import { checkSecretFields } from '../contract/secret-fields.ts';
 import type { Migration } from '../database/migration.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import type { DatabaseDeclaration } from '../host/database.ts';
@@ -155,6 +156,7 @@ export function service(
 		checkDatabase(contract.name, options.database, options.migrations);
 	checkUpcasters(contract);
 	checkUnions(contract);
+	checkSecretFields(contract);
 	for (const { address, lane } of contract.operations.values()) checkLane(address, lane);
 	return {
 		'~flotilla': 'service',

@@ -1,6 +1,7 @@
 // The record of a command. A retry may meet another major version than its first attempt: during an update, after it, or after a rollback.
 
 import { overlap, type StoredResponse, type VersionRange } from '../call/operation-versions.ts';
+import type { ResultCipher } from './result-cipher.ts';
 
 export interface IdempotencyRecord {
 	/** A digest of the input, which detects a key that is reused for another input; empty for events. */
@@ -9,6 +10,8 @@ export interface IdempotencyRecord {
 	readonly outcome: string;
 	/** The result, or the data of the error, in wire form. */
 	readonly value: unknown;
+	/** In a record as it is stored: the ciphertext that replaces `value` and the response of `older`. */
+	readonly encrypted?: string | undefined;
 	/** The major version of the contract in which the command ran; 1 if absent. */
 	readonly version?: number | undefined;
 	/** See `VersionRange`; `version` if absent. */
@@ -61,6 +64,30 @@ export function findResponse(
 	if (ofOlder !== undefined) return { for: 'older', response: ofOlder };
 	const ofCurrent = responseIn(command);
 	return ofCurrent && { for: 'current', response: ofCurrent };
+}
+
+/** Returns a record as it is stored. An empty response stays as it is, so that an erasure leaves it alone. */
+export function encryptedRecord(
+	record: IdempotencyRecord,
+	cipher: ResultCipher,
+): IdempotencyRecord {
+	if (!cipher.isEncrypting) return record;
+	const { value, older } = record;
+	const json = JSON.stringify({ value, response: older?.response });
+	if (json === '{}' || json === '{"value":{}}') return record;
+	const rest = older && { ...older, response: undefined };
+	return { ...record, value: undefined, older: rest, encrypted: cipher.encrypt(json) };
+}
+
+/** @throws {FlotillaError} `FLOTILLA_RESULT_UNREADABLE` */
+export function decryptedRecord(
+	stored: IdempotencyRecord,
+	cipher: ResultCipher,
+): IdempotencyRecord {
+	if (stored.encrypted === undefined) return stored;
+	const { value, response } = JSON.parse(cipher.decrypt(stored.encrypted));
+	const older = stored.older && { ...stored.older, response };
+	return { ...stored, value, older, encrypted: undefined };
 }
 
 type Form = Pick<IdempotencyRecord, 'version' | 'since' | 'inputDigest'>;

@@ -5,6 +5,7 @@ import { type Sql, sql } from '../database/sql.ts';
 import type { BatchKind, SqlRow, SqlSession } from '../host/database.ts';
 import { type CommandForms, compareInputs, type IdempotencyRecord } from './idempotency-record.ts';
 import { workLimits } from './limits.ts';
+import { isEncrypted } from './result-cipher.ts';
 
 /**
  * Distinguishes records whose scope names the tenant of their caller, if it has one, from those of earlier releases, which
@@ -86,10 +87,13 @@ function isIn(other: OtherScope | undefined, row: SqlRow): boolean {
 
 function recordOf(row: SqlRow): IdempotencyRecord {
 	const { input_digest, outcome, value, version, since_version: since, older } = row;
+	const text = String(value);
 	return {
 		inputDigest: String(input_digest),
 		outcome: String(outcome),
-		value: value === '' ? undefined : JSON.parse(String(value)),
+		...(isEncrypted(text)
+			? { value: undefined, encrypted: text }
+			: { value: text === '' ? undefined : JSON.parse(text) }),
 		...(Number(version) !== 1 && { version: Number(version) }),
 		...(since !== null && { since: Number(since) }),
 		...(older !== null && { older: JSON.parse(String(older)) }),
@@ -168,7 +172,7 @@ interface RecordRow {
 
 function rowOf(
 	{ scope, key, holder }: RecordKey,
-	{ inputDigest: digest, outcome, value, version = 1, since, older }: IdempotencyRecord,
+	{ inputDigest: digest, outcome, value, encrypted, version = 1, since, older }: IdempotencyRecord,
 	expiry: number,
 ): RecordRow {
 	return {
@@ -176,7 +180,7 @@ function rowOf(
 		key,
 		digest,
 		outcome,
-		result: JSON.stringify(value) ?? '',
+		result: encrypted ?? JSON.stringify(value) ?? '',
 		expiry,
 		version,
 		since: since === version ? undefined : since,

@@ -8,6 +8,7 @@ import type { Host } from '../host/host.ts';
 import { checkSameInput, recordOfResult, responseOf } from './command-record.ts';
 import { commandKey, keptUntilMs } from './idempotency-key.ts';
 import type { CommandForms, IdempotencyRecord } from './idempotency-record.ts';
+import { encryptedRecord } from './idempotency-record.ts';
 import { insertRecord, type RecordKey, replaceRecord } from './idempotency-store.ts';
 import type { UnitOfWork } from './unit-of-work.ts';
 
@@ -85,7 +86,12 @@ export class SentCommand {
 	async #record(result: unknown): Promise<void> {
 		const record = { ...this.#command, ...(await recordOfResult(this.#call, result)) };
 		await this.#transact(async (session) =>
-			replaceRecord(session, this.#key, record, this.#expiresAtMs),
+			replaceRecord(
+				session,
+				this.#key,
+				encryptedRecord(record, this.#unit.cipher),
+				this.#expiresAtMs,
+			),
 		);
 	}
 

@@ -16,6 +16,7 @@ import { nodeHost } from '../node/node-host.ts';
 import { Telemetry } from '../telemetry/telemetry.ts';
 import { idempotencyMigrations } from './idempotency-migrations.ts';
 import { Quarantine } from './quarantine.ts';
+import { ResultCipher } from './result-cipher.ts';
 import { UnitOfWork } from './unit-of-work.ts';
 
 const Notes = z.object({ text: z.string() });
@@ -31,6 +32,7 @@ async function openUnit(opened: AsyncDisposableStack, rerunShare = 0) {
 	const telemetry = new Telemetry(host);
 	const unit = new UnitOfWork({
 		quarantine: new Quarantine(host.clock),
+		cipher: new ResultCipher({ service: 'notes', isEncrypting: false, crypto: host.crypto }),
 		contract: contract('notes', { version: 1 }),
 		database,
 		host,

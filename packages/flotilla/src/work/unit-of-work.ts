@@ -16,7 +16,7 @@ import type { Limits } from '../limits.ts';
 import type { Activity, Telemetry } from '../telemetry/telemetry.ts';
 import { AttemptLog } from './attempt-log.ts';
 import type { LivingHolders } from './held-records.ts';
-import type { IdempotencyRecord } from './idempotency-record.ts';
+import { decryptedRecord, encryptedRecord, type IdempotencyRecord } from './idempotency-record.ts';
 import {
 	claimFromGuests,
 	findRecord,
@@ -26,6 +26,7 @@ import {
 } from './idempotency-store.ts';
 import type { Quarantine } from './quarantine.ts';
 import { ReplicaReads } from './replica-reads.ts';
+import type { ResultCipher } from './result-cipher.ts';
 import {
 	checkDistinctMembers,
 	type TransactionPart,
@@ -39,6 +40,7 @@ export interface UnitOfWorkParts {
 	readonly telemetry: Telemetry;
 	readonly limits: Limits;
 	readonly quarantine: Quarantine;
+	readonly cipher: ResultCipher;
 	/** Keeps the queue of the database short. */
 	readonly admission?: Pick<CallAdmission, 'enterDatabase' | 'queueLimitOf'> | undefined;
 }
@@ -119,6 +121,10 @@ export class UnitOfWork {
 
 	get database(): Database {
 		return this.#parts.database;
+	}
+
+	get cipher(): ResultCipher {
+		return this.#parts.cipher;
 	}
 
 	get limits(): Limits {
@@ -220,7 +226,8 @@ export class UnitOfWork {
 		const nowMs = this.expiry.nowMs();
 		return singleStatement(this.database, 'snapshot', async (session) => {
 			if (context !== undefined) rejectCancelled(context);
-			return findRecord(session, key, nowMs);
+			const stored = await findRecord(session, key, nowMs);
+			return stored && decryptedRecord(stored, this.cipher);
 		});
 	}
 
@@ -248,7 +255,7 @@ export class UnitOfWork {
 			if (writing !== undefined) await writing;
 		}
 		if (typeof once?.record === 'function') {
-			await recordResult(session, once, await once.record(result), nowMs);
+			await recordResult(session, once, await once.record(result), { nowMs, cipher: this.cipher });
 			for (const part of parts) if (part.recorded) await part.recorded(once.key);
 		}
 		return { outcome: { result }, parts };
@@ -317,14 +324,14 @@ async function recordResult<T>(
 	session: SqlSession,
 	{ key, expiresAtMs }: Idempotency<T>,
 	record: IdempotencyRecord,
-	nowMs: number,
+	{ nowMs, cipher }: { readonly nowMs: number; readonly cipher: ResultCipher },
 ): Promise<void> {
 	const times = { nowMs, expiresAtMs };
 	if (!(await claimFromGuests(session, key, record, times))) {
 		const message = `A guest sent the command with the key '${key.key}' before.`;
 		throw new FlotillaError('FLOTILLA_DATABASE_CONTENTION', message);
 	}
-	insertOnlyRecord(session, key, record, times);
+	insertOnlyRecord(session, key, encryptedRecord(record, cipher), times);
 }
 
 /** Whether a concurrent run with the same key may have caused the error. */

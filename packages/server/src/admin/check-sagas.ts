@@ -28,6 +28,7 @@ export async function checkSagas(path: string | undefined, options: CheckArgumen
 	const { app, settings } = await openProject(path, {});
 	const check = sagaChecker(app, {
 		limits: runLimitsOf(settings),
+		...(settings.encryptionKey && { encryptionKey: settings.encryptionKey }),
 		...(settings.settings && { settings: settings.settings }),
 	});
 	const findings = new Map<string, Finding>();

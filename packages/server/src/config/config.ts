@@ -106,6 +106,8 @@ export interface Config {
 	readonly operations?: string | Address | false | undefined;
 	/** The secret with which operators on other machines call the operator API. Give it only to gateways. `NEW,OLD` accepts both. An empty string withholds it and `adminGateways` from this process. Variable: `FLOTILLA_ADMIN_TOKEN`. */
 	readonly adminToken?: string | undefined;
+	/** Encrypts the stored results of services with secret fields. With `NEW,OLD` the first encrypts, and both decrypt. Variable: `FLOTILLA_ENCRYPTION_KEY`. */
+	readonly encryptionKey?: string | undefined;
 	/** The operations ports of the gateways, so that operators see them from every machine. A host name stands for all its addresses. Needs `adminToken`. Variable: `FLOTILLA_ADMIN_GATEWAYS`. */
 	readonly adminGateways?: readonly string[] | NonNullable<RunOptions['adminGateways']> | undefined;
 	/** The lowest level that is logged. Default: `info`. Variable: `FLOTILLA_LOG_LEVEL`. */

@@ -510,6 +510,12 @@ const operations: Options = {
 			'The secret with which operators on other machines call the operator API. Give it only to gateways. `NEW,OLD` accepts both. An empty string withholds it and `adminGateways` from this process.',
 		variable: 'FLOTILLA_ADMIN_TOKEN',
 	},
+	encryptionKey: {
+		type: secret,
+		description:
+			'Encrypts the stored results of services with [secret fields](contract.md#secret-fields). With `NEW,OLD` the first encrypts, and both decrypt.',
+		variable: 'FLOTILLA_ENCRYPTION_KEY',
+	},
 	adminGateways: {
 		type: either(
 			list(hostAndPort, 'a list of HOST:PORT'),

@@ -64,6 +64,7 @@ export async function checkStart(opened: OpenProject, inputs: MissingInputs): Pr
 		...defined({ settings: settings.settings }),
 		limits: runLimitsOf(settings),
 		transport: { registry: staticRegistry({}), token: randomBytes(32).toString('base64url') },
+		encryptionKey: randomBytes(32).toString('base64url'),
 	};
 	const serve: string[] = [];
 	for (const service of app.services) {

@@ -100,6 +100,7 @@ async function runServices({ app, settings }: Launch, given: RunOptions): Promis
 		...defined({
 			adminToken: adminToken || undefined,
 			adminGateways: adminGatewaysOf(settings),
+			encryptionKey: settings.encryptionKey,
 			lanes: settings.lanes,
 			settings: settings.settings,
 			transport: transportOf(settings),

@@ -35,6 +35,7 @@ export async function admitFleet(app: App, settings: Settings, directory: string
 		policies,
 		lanes,
 		settings: ofServices,
+		...defined({ encryptionKey: settings.encryptionKey }),
 		transport: { registry: staticRegistry({}) },
 	});
 	mkdirSync(directory, { recursive: true, mode: 0o700 });
@@ -68,7 +69,7 @@ export async function admitData(
 	if (isReplicated(settings)) {
 		for (const planned of plan) {
 			const databases = await databasesOf(app, { ...settings, member: planned.name });
-			await checkOptions(app, defined({ databases }));
+			await checkOptions(app, defined({ databases, encryptionKey: settings.encryptionKey }));
 			await checkData(app, { dataDir: dataOf(planned), appDir, ...defined({ databases }) });
 		}
 		return;

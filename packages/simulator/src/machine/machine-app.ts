@@ -55,6 +55,7 @@ export async function start(app: MachineApp): Promise<Fleet> {
 		transport,
 		broker: app.brokerWith(host),
 		logLevel: 'warn',
+		encryptionKey: 'the key of all simulated machines',
 		rerunTransactions: app.rerunTransactions,
 		...(isStateless && { databases: host.databases }),
 		...(databases && { databases: watchedGroup(databases, app.watchDatabases) }),

@@ -31,6 +31,7 @@ type SettingKey =
 	| 'grpc'
 	| 'auth'
 	| 'timeoutMs'
+	| 'secret'
 	| 'idempotent'
 	| 'deduplicatedBy';
 

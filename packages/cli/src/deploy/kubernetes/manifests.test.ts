@@ -4,8 +4,10 @@ import { type MeshPolicy, mesh } from '@flotilla/mesh';
 import { readConfig } from '@flotilla/server';
 import { HTTPRoute } from '@kubernetes-models/gateway-api/gateway.networking.k8s.io/v1/HTTPRoute';
 import { ScaledObject } from '@kubernetes-models/keda/keda.sh/v1alpha1/ScaledObject';
+import { app, contract, service } from 'flotilla';
 import type { IContainer } from 'kubernetes-models/v1/Container';
 import { parse, parseAllDocuments } from 'yaml';
+import { z } from 'zod';
 import { composeFiles } from '../compose.ts';
 import type { Release } from '../release.ts';
 import { APART, releaseOn } from '../testing-release.ts';
@@ -208,6 +210,18 @@ test('only gateways and the console get the operator token, although all read th
 		(name) => services[name].environment.FLOTILLA_ADMIN_TOKEN !== '',
 	);
 	assert.deepEqual(holders.toSorted(), ['shop-console', 'shop-gateway']);
+});
+
+test('an app with secret fields does not start without the encryption key', () => {
+	const create = { output: z.object({ key: z.string() }), secret: ['key'] };
+	const Keys = contract('keys', { version: 1, commands: { create } });
+	const keys = service(Keys, { migrations: [] }, () => ({
+		commands: { create: () => ({ key: 'a' }) },
+	}));
+	const release = releaseOn('postgres', undefined, app('shop', [keys]));
+	assert.match(composeFiles(release)['compose.yaml'] ?? '', /FLOTILLA_ENCRYPTION_KEY:\?/);
+	assert.match(JSON.stringify(objectsOf(release)), /"key":"FLOTILLA_ENCRYPTION_KEY"/);
+	assert.doesNotMatch(JSON.stringify(objectsOf(scaled)), /FLOTILLA_ENCRYPTION_KEY/);
 });
 
 test('with a configured receiver of alerts, the console does not start without its URL', () => {

@@ -108,7 +108,7 @@ test('bad settings, a directory of another group and a damaged log are rejected'
 	await assert.rejects(start('a'), /log-1-0 is damaged/);
 });
 
-test('a machine has the protocol pbft, a JSON state, and no events', () => {
+test('a machine has the protocol pbft, a JSON state, and neither events nor secrets', () => {
 	const define =
 		(options: object, events = {}) =>
 		() =>
@@ -122,5 +122,12 @@ test('a machine has the protocol pbft, a JSON state, and no events', () => {
 	assert.throws(
 		define({}, { done: { data: z.object({ id: z.string() }), key: 'id' } }),
 		/cannot emit events/,
+	);
+	const create = { output: z.object({ key: z.string() }), secret: ['key'] };
+	const Keys = contract('keys', { version: 1, commands: { create } });
+	const handlers = { commands: { create: () => ({ key: 'a' }) } };
+	assert.throws(
+		() => replicatedStateMachine(Keys, { protocol: 'pbft', initial: {} }, handlers),
+		/cannot keep the result of 'create' secret/,
 	);
 });

@@ -39,8 +39,10 @@ export function replicatedStateMachine<C extends Contract, State extends object>
 		reject("needs a JSON object as 'initial'");
 	}
 	if (contract.events.size > 0) reject('cannot emit events');
-	for (const { name, streaming, upcasters } of contract.operations.values()) {
+	for (const { name, streaming, upcasters, secret } of contract.operations.values()) {
 		if (streaming) reject(`cannot stream the result of '${name}'`);
+		// Every party stores each result.
+		if (secret.length > 0) reject(`cannot keep the result of '${name}' secret`);
 		// Its log has no schema versions, and all parties must execute an entry alike.
 		if (upcasters.length > 0) reject(`cannot upcast the input of '${name}'`);
 	}

@@ -15,6 +15,7 @@ import { nodeHost } from '../../node/node-host.ts';
 import { Telemetry } from '../../telemetry/telemetry.ts';
 import { attemptsMigration } from '../../work/attempt-store.ts';
 import { Quarantine } from '../../work/quarantine.ts';
+import { ResultCipher } from '../../work/result-cipher.ts';
 import { UnitOfWork } from '../../work/unit-of-work.ts';
 import { appendEvents } from './append.ts';
 import { Emitter } from './emitter.ts';
@@ -46,6 +47,7 @@ test('an event that commits between the two phases of another one is not lost', 
 	const telemetry = new Telemetry(host);
 	const unit = new UnitOfWork({
 		quarantine: new Quarantine(host.clock),
+		cipher: new ResultCipher({ service: Orders.name, isEncrypting: false, crypto: host.crypto }),
 		contract: Orders,
 		database,
 		host,

@@ -12,6 +12,7 @@ import { service } from '../../service/service.ts';
 import { Telemetry } from '../../telemetry/telemetry.ts';
 import { idempotencyMigrations } from '../../work/idempotency-migrations.ts';
 import { Quarantine } from '../../work/quarantine.ts';
+import { ResultCipher } from '../../work/result-cipher.ts';
 import { UnitOfWork } from '../../work/unit-of-work.ts';
 import type { StoredEvent } from './log.ts';
 import { subscriptionsOf } from './subscriber.ts';
@@ -58,6 +59,7 @@ async function openReader(
 	const telemetry = new Telemetry({ clock, logs });
 	const unit = new UnitOfWork({
 		quarantine: new Quarantine(host.clock),
+		cipher: new ResultCipher({ service: Reader.name, isEncrypting: false, crypto: host.crypto }),
 		contract: Reader,
 		database,
 		host,

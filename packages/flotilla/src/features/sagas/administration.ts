@@ -23,6 +23,7 @@ import { tenantOfId } from '../../context/tenant-ids.ts';
 import { list, sql } from '../../database/sql.ts';
 import type { SqlRow, SqlSession } from '../../host/database.ts';
 import { commandOfRow } from '../../service/stored-commands.ts';
+import { isEncrypted } from '../../work/result-cipher.ts';
 import {
 	type SagaAction,
 	type SagaDetails,
@@ -194,11 +195,16 @@ async function findSaga(session: SqlSession, id: string): Promise<SagaDetails | 
 					name,
 					state,
 					atMs: Number(step.at_ms),
-					result: value === '' ? undefined : JSON.parse(value),
+					result: shownResult(value),
 				};
 			}),
 		}
 	);
+}
+
+function shownResult(stored: string): unknown {
+	if (isEncrypted(stored)) return '(encrypted)';
+	return stored === '' ? undefined : JSON.parse(stored);
 }
 
 function described(row: SqlRow): SagaSummary {

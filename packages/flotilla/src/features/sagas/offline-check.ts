@@ -5,6 +5,7 @@ import type { Host } from '../../host/host.ts';
 import type { Limits } from '../../limits.ts';
 import type { Service } from '../../service/service.ts';
 import { callingCommand } from '../../work/calling-context.ts';
+import type { ResultCipher } from '../../work/result-cipher.ts';
 import { type Attempts, handlePartsOf, orchestrate } from './handle.ts';
 import { checkReplay, type ReplayVerdict } from './replay-check.ts';
 import { sagaCommandsOf } from './saga-calls.ts';
@@ -18,7 +19,13 @@ export function checkerOf(
 		host,
 		limits,
 		settings,
-	}: { readonly host: Host; readonly limits: Limits; readonly settings: unknown },
+		cipher,
+	}: {
+		readonly cipher: ResultCipher;
+		readonly host: Host;
+		readonly limits: Limits;
+		readonly settings: unknown;
+	},
 ): (journal: string) => Promise<ReplayVerdict> {
 	const { contract } = service;
 	const attempts: Attempts = new WeakMap();
@@ -37,7 +44,7 @@ export function checkerOf(
 	});
 	const commands = sagaCommandsOf(service, service.implement(environment as never));
 	return (journal) =>
-		checkReplay(JSON.parse(journal), { host, limits, log: silent, commands, attempts });
+		checkReplay(JSON.parse(journal), { host, limits, log: silent, commands, attempts, cipher });
 }
 
 /** Stands for any other member of an environment. A service may take it apart while it is built, but a handler cannot use it. */

@@ -1,7 +1,9 @@
 import { lastingAddress } from '../../context/identity.ts';
 import { errorText } from '../../errors/error-text.ts';
 import { FlotillaError, isFlotillaError } from '../../errors/flotilla-error.ts';
+import type { ResultCipher } from '../../work/result-cipher.ts';
 import { Attempt } from './attempt.ts';
+import { decryptedEntries } from './encrypted-journal.ts';
 import type { Attempts } from './handle.ts';
 import { incompatibilityOf } from './incompatibility.ts';
 import { Journal } from './journal.ts';
@@ -25,16 +27,19 @@ export interface ReplayCheckParts extends Omit<SagaCallsParts, 'spans'> {
 	/** The commands of the version, by lasting address. */
 	readonly commands: ReadonlyMap<string, SagaCommand>;
 	readonly attempts: Attempts;
+	readonly cipher: ResultCipher;
 }
 
 /** Replays a journal against the code. No step runs, and no call or read leaves the handler. */
 export async function checkReplay(
-	{ saga, entries }: StoredSaga,
+	{ saga, entries: stored }: StoredSaga,
 	parts: ReplayCheckParts,
 ): Promise<ReplayVerdict> {
 	const command = parts.commands.get(lastingAddress(saga.operation));
 	if (command === undefined)
 		return { verdict: 'incompatible', problem: 'this version does not have its command' };
+	const { entries, unreadable } = decryptedEntries(stored, parts.cipher);
+	if (unreadable !== undefined) return { verdict: 'incompatible', problem: unreadable.problem };
 	const calls = new SagaCalls(saga, command, { ...parts, spans: { add: () => {} } });
 	calls.abort(new FlotillaError('FLOTILLA_CANCELLED', 'A replay check calls and reads nothing.'));
 	const journal = new Journal(entries, parts.limits);

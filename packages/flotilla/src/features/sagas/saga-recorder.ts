@@ -10,7 +10,10 @@ import type { Host } from '../../host/host.ts';
 import type { Limits } from '../../limits.ts';
 import type { ServedVersions } from '../../service/served-versions.ts';
 import type { Telemetry } from '../../telemetry/telemetry.ts';
+import type { ResultCipher } from '../../work/result-cipher.ts';
 import { recordExpiry } from '../../work/unit-of-work.ts';
+import { encryptedChanges, missingKey } from './encrypted-journal.ts';
+import { incompatible } from './incompatibility.ts';
 import { compensateChild } from './interventions.ts';
 import { type Changes, Journal } from './journal.ts';
 import { writeOverflow } from './journal-writer.ts';
@@ -31,6 +34,7 @@ export interface SagaRecorderParts {
 	/** Called when a saga has ended. */
 	readonly onEnded: (saga: OwnedSaga, caller: CallerRecord | undefined) => void;
 	readonly limits: Limits;
+	readonly cipher: ResultCipher;
 	readonly commands: ResponseParts['commands'];
 }
 
@@ -50,8 +54,9 @@ export class SagaRecorder {
 	}
 
 	get responseParts(): ResponseParts {
-		const { host, limits, commands } = this.#parts;
+		const { host, limits, commands, cipher } = this.#parts;
 		return {
+			cipher,
 			commands,
 			now: this.now,
 			crypto: host.crypto,
@@ -60,11 +65,18 @@ export class SagaRecorder {
 	}
 
 	/** Reads the time and the signals of a saga. */
-	readWaitInputs({ id }: OwnedSaga, after: number): Promise<WaitInputs> {
-		return this.#parts.database.snapshot(
+	async readWaitInputs({ id }: OwnedSaga, after: number): Promise<WaitInputs> {
+		const { database, cipher } = this.#parts;
+		const inputs = await database.snapshot(
 			(session) => readOutside(session, id, after, this.now),
 			'read-committed',
 		);
+		try {
+			const signals = inputs.signals.map((one) => ({ ...one, value: cipher.decrypt(one.value) }));
+			return { ...inputs, signals };
+		} catch (error) {
+			throw incompatible(missingKey(error));
+		}
 	}
 
 	/** Writes changes of a journal, if this instance still owns the saga. */
@@ -146,7 +158,7 @@ export class SagaRecorder {
 		const outcome = isCompleted ? completedOutcome : JSON.stringify(decision.rejection);
 		const { version } = calls.versions;
 		const stored = JSON.stringify(version === 1 ? response : { ...response, version });
-		const next = { state: 'ended', outcome, response: stored } as const;
+		const next = { state: 'ended', outcome, response: this.#parts.cipher.encrypt(stored) } as const;
 		let caller: CallerRecord | undefined;
 		await this.#enter(saga, journal, next, async (session) => {
 			caller = await respond(session, saga, response, this.responseParts);
@@ -209,7 +221,7 @@ export class SagaRecorder {
 	#write(session: SqlSession, saga: OwnedSaga, changes: Changes, next?: NextState): Promise<void> {
 		this.checkContinuity(saga);
 		return writeSaga({ run: runTag(session) }, saga, {
-			...changes,
+			...encryptedChanges(changes, this.#parts.cipher),
 			next,
 			now: this.now,
 		});

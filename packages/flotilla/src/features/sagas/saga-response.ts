@@ -9,7 +9,9 @@ import type { ServedVersions } from '../../service/served-versions.ts';
 import { recordIn, succeeded } from '../../work/command-record.ts';
 import { commandKey } from '../../work/idempotency-key.ts';
 import type { CommandForms, IdempotencyRecord } from '../../work/idempotency-record.ts';
+import { encryptedRecord } from '../../work/idempotency-record.ts';
 import { type RecordKey, replaceRecord } from '../../work/idempotency-store.ts';
+import type { ResultCipher } from '../../work/result-cipher.ts';
 import { type BegunSaga, inputOf } from './saga-store.ts';
 import { signalParent } from './signals.ts';
 
@@ -25,6 +27,7 @@ export interface CallerRecord {
 export interface ResponseParts {
 	readonly now: Sql;
 	readonly crypto: Cryptography;
+	readonly cipher: ResultCipher;
 	/** The expiry time of a new record. */
 	readonly expiresAtMs: number;
 	/** By lasting address. */
@@ -39,9 +42,9 @@ export async function respond(
 	session: SqlSession,
 	saga: BegunSaga,
 	response: SagaResponse,
-	{ now, crypto, expiresAtMs, commands }: ResponseParts,
+	{ now, crypto, cipher, expiresAtMs, commands }: ResponseParts,
 ): Promise<CallerRecord | undefined> {
-	await signalParent(session, saga, JSON.stringify(response), now);
+	await signalParent(session, saga, cipher.encrypt(JSON.stringify(response)), now);
 	const { idempotencyKey, operation, caller } = saga;
 	if (caller === undefined) return undefined;
 	const { principal } = readOrigin(saga.context);
@@ -63,7 +66,7 @@ export async function respond(
 		isHidden ? { outcome: succeeded, value: undefined } : response,
 		versions,
 	);
-	replaceRecord(session, key, record, expiresAtMs);
+	replaceRecord(session, key, encryptedRecord(record, cipher), expiresAtMs);
 	return { key, record };
 }
 

@@ -4,6 +4,7 @@ import { givenId } from '../../context/tenant-ids.ts';
 import type { Operation } from '../../contract/compile-operations.ts';
 import { DeclaredError } from '../../contract/declared-error.ts';
 import { checkNow } from '../../contract/schema.ts';
+import { withoutSecrets } from '../../contract/secret-fields.ts';
 import { sql } from '../../database/sql.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { recordedError } from '../../errors/recorded-errors.ts';
@@ -13,6 +14,7 @@ import { convertsResponses, type ServedVersions } from '../../service/served-ver
 import { succeeded } from '../../work/command-record.ts';
 import type { DeferredResults } from '../../work/deferred-results.ts';
 import type { RecordKey } from '../../work/idempotency-store.ts';
+import type { ResultCipher } from '../../work/result-cipher.ts';
 import type { SagaResponse } from './saga-response.ts';
 import { shownState } from './shown-state.ts';
 import { stepStateOf } from './stored-names.ts';
@@ -50,14 +52,17 @@ export async function awaitResult(
 	parts: {
 		readonly database: Database;
 		readonly results: DeferredResults;
+		readonly cipher: ResultCipher;
 		readonly context: Context;
 		readonly versions: ServedVersions | undefined;
 	},
 ): Promise<unknown> {
-	const { database, results, context } = parts;
+	const { database, results, context, cipher } = parts;
 	for (;;) {
 		using waiting = results.watch(endKey(id), context);
-		const response = await database.snapshot((session) => findResponse(session, command, id));
+		const response = await database.snapshot((session) =>
+			findResponse(session, { command, id, cipher }),
+		);
 		if (response !== undefined) {
 			checkSameMeaning(id, response, parts.versions);
 			return resultOf(command, id, response);
@@ -72,8 +77,11 @@ export async function awaitResult(
 
 async function findResponse(
 	session: SqlSession,
-	command: Operation,
-	id: string,
+	{
+		command,
+		id,
+		cipher,
+	}: { readonly command: Operation; readonly id: string; readonly cipher: ResultCipher },
 ): Promise<VersionedResponse | undefined> {
 	const { rows } = await session.query(sql`
 		select state, response, version from flotilla_sagas
@@ -83,7 +91,7 @@ async function findResponse(
 	if (saga === undefined || (saga.state === 'ended' && saga.response === null))
 		throw sagaNotFound(command, givenId(id));
 	if (saga.state !== 'ended') return undefined;
-	return { version: Number(saga.version), ...JSON.parse(String(saga.response)) };
+	return { version: Number(saga.version), ...JSON.parse(cipher.decrypt(String(saga.response))) };
 }
 
 /** A response, and the major version of the code that has ended its saga. */
@@ -133,7 +141,7 @@ export function settledOf(
 	const schema = outcome === succeeded ? command.output : command.errors.get(outcome)?.data;
 	const checked = schema === undefined ? { value } : checkNow(schema, value);
 	if (checked.issues !== undefined) {
-		const { path, message } = checked.issues[0] ?? {};
+		const { path, message } = withoutSecrets(command, checked.issues)[0] ?? {};
 		return { problem: `does not match the contract (${path || 'the value'}: ${message})` };
 	}
 	if (outcome === succeeded) return { value: checked.value };

@@ -11,7 +11,9 @@ import type { StoredCommands } from '../../service/stored-commands.ts';
 import type { SpanRing } from '../../telemetry/spans.ts';
 import type { UnitOfWork } from '../../work/unit-of-work.ts';
 import { Attempt } from './attempt.ts';
+import { decryptedEntries, encryptedChanges } from './encrypted-journal.ts';
 import type { Attempts } from './handle.ts';
+import type { Incompatibility } from './incompatibility.ts';
 import { incompatibilityOf, incompatible } from './incompatibility.ts';
 import { type Changes, Journal, type StoredCommand } from './journal.ts';
 import { sagaLimits } from './limits.ts';
@@ -46,6 +48,8 @@ interface Running {
 	readonly saga: OwnedSaga;
 	readonly journal: Journal;
 	readonly command: SagaCommand;
+	/** Why the journal could not be decrypted. */
+	readonly unreadable: Incompatibility | undefined;
 	/** The calls of its current attempt. */
 	calls: SagaCalls;
 }
@@ -113,7 +117,7 @@ export class SagaRunner {
 		for (const { calls } of this.#running.values()) calls.abort(reason);
 	}
 
-	#run({ saga, entries }: StoredSaga): void {
+	#run({ saga, entries: stored }: StoredSaga): void {
 		const { host, commands, limits, released } = this.#parts;
 		const command = commands.get(lastingAddress(saga.operation));
 		if (!this.#hasStarted || this.#isClosed) return;
@@ -125,7 +129,8 @@ export class SagaRunner {
 		}
 		saga.breaks = this.#parts.unit.database.continuity?.breaks;
 		const calls = new SagaCalls(saga, command, this.#parts);
-		const running = { saga, journal: new Journal(entries, limits), command, calls };
+		const { entries, unreadable } = decryptedEntries(stored, this.#parts.unit.cipher);
+		const running = { saga, journal: new Journal(entries, limits), command, calls, unreadable };
 		this.places.take(saga, nowMs);
 		this.#running.set(saga.id, running);
 		void this.#drive(saga, running)
@@ -216,7 +221,9 @@ export class SagaRunner {
 		}
 	}
 
-	#attempt(saga: OwnedSaga, { journal, calls }: Running): Promise<Ending> {
+	#attempt(saga: OwnedSaga, { journal, calls, unreadable }: Running): Promise<Ending> {
+		if (unreadable !== undefined)
+			return Promise.resolve({ type: 'failed', error: incompatible(unreadable) });
 		const { unit, host, recorder, limits, log, released } = this.#parts;
 		const attempt = new Attempt({
 			journal,
@@ -244,7 +251,10 @@ export class SagaRunner {
 						.transaction(call, undefined, async (t) => {
 							recorder.checkContinuity(saga);
 							const changes = changesOf(await work(t));
-							await writeSaga(t, saga, { ...changes, now: recorder.now });
+							await writeSaga(t, saga, {
+								...encryptedChanges(changes, unit.cipher),
+								now: recorder.now,
+							});
 							return changes;
 						})
 						.catch(async (error: unknown) => {

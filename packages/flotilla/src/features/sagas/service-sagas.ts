@@ -64,7 +64,7 @@ export class ServiceSagas {
 	constructor(running: RunningService, parts: FeatureParts) {
 		const { service, unit, callers, implementation, withMiddleware } = running;
 		const { host, telemetry, peers, limits, calls } = parts;
-		const { database } = unit;
+		const { database, cipher } = unit;
 		const { clock } = host;
 		const log = loggerOf(telemetry, service.contract.name);
 		const commands = sagaCommandsOf(service, implementation);
@@ -75,6 +75,7 @@ export class ServiceSagas {
 			versions,
 			ids,
 			database,
+			cipher,
 			host,
 			clock,
 			telemetry,
@@ -161,6 +162,7 @@ export class ServiceSagas {
 			versions,
 			database: this.#database,
 			results: this.#results,
+			cipher: this.#checkParts.cipher,
 			context,
 		});
 	}

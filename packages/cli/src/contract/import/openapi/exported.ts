@@ -22,6 +22,7 @@ interface ContractHints {
 interface OperationHints extends Partial<Pick<ImportedOperation, 'input' | 'output' | 'errors'>> {
 	readonly http?: HttpBinding;
 	readonly timeoutMs?: number;
+	readonly secret?: readonly string[];
 }
 
 export function isExported({ tags = [] }: OpenApi, routes: readonly Route[]): boolean {
@@ -72,6 +73,7 @@ function readOperation(route: Route, basePath: string, source: Source): Imported
 			http: hints.http ?? (`${method} ${path.slice(basePath.length)}` as HttpBinding['route']),
 			auth: authOf(route, { ...source, hasKindsOfCallers: false }),
 			timeoutMs: hints.timeoutMs,
+			secret: hints.secret,
 			...(kind === 'command' &&
 				(header === undefined ? { idempotent: true } : { deduplicatedBy: { header } })),
 		},

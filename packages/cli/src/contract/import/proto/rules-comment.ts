@@ -89,7 +89,7 @@ function describe(
 	schemas: ReadonlyMap<string, SchemaNode>,
 ): ImportedOperation {
 	const { name, kind, streaming, errors } = operation;
-	const { description, http, grpc, auth, timeoutMs, idempotent } = definitionOf(
+	const { description, http, grpc, auth, timeoutMs, secret, idempotent } = definitionOf(
 		contract,
 		operation,
 	);
@@ -113,6 +113,7 @@ function describe(
 			grpc,
 			auth,
 			timeoutMs: Number.isFinite(timeoutMs) ? timeoutMs : undefined,
+			secret,
 			idempotent,
 			deduplicatedBy,
 		},

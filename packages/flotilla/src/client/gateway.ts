@@ -202,7 +202,7 @@ function callerError(call: ClientCall, thrown: unknown): unknown {
 
 /** Checks the key like the gateway, but before anything is sent. */
 function checkKey(operation: Operation, key: string): void {
-	if (key.length <= 255 && /^[\x21-\x7e](?:[\x20-\x7e]*[\x21-\x7e])?$/.test(key)) return;
+	if (key.length <= 255 && /^[!-~](?:[ -~]*[!-~])?$/.test(key)) return;
 	const text = `The idempotency key of ${operation.address} must be 1 to 255 printable ASCII characters. Nothing was sent.`;
 	throw failure('FLOTILLA_IDEMPOTENCY_KEY_INVALID', 'none', operation, text);
 }

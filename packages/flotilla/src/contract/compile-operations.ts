@@ -232,15 +232,14 @@ export function laneOf(given: LaneOptions): LaneOptions {
 function checkedDeprecation(address: string, given: Deprecation): Deprecation {
 	const { since, sunset, see } = given;
 	rejectUnknownKeys(`${address}, deprecated`, given, ['since', 'sunset', 'see']);
-	for (const [name, day] of Object.entries({ since, sunset })) {
-		if (day === undefined && name === 'sunset') continue;
-		if (/^\d{4}-\d\d-\d\d$/.test(day ?? '') && !Number.isNaN(Date.parse(day ?? ''))) continue;
+	for (const [name, day] of Object.entries({ since, sunset: sunset ?? since })) {
+		if (/^\d{4}-\d\d-\d\d$/.test(day) && !Number.isNaN(Date.parse(day))) continue;
 		reject(address, `deprecated.${name} is '${day}', but must be a day such as 2026-12-01`);
 	}
 	if (sunset !== undefined && sunset < since)
 		reject(address, 'deprecated.sunset is before deprecated.since');
 	// The address becomes part of a header.
-	if (see !== undefined && !/^(https?:\/\/|\/)[\x21\x23-\x3b\x3d\x3f-\x7e]*$/.test(see)) {
+	if (see !== undefined && !/^(https?:\/\/|\/)[!#-;=?-~]*$/.test(see)) {
 		reject(address, `deprecated.see is '${see}', but must be an address or a path`);
 	}
 	return given;
@@ -392,7 +391,7 @@ function checkAwaitOutcome(operation: Operation, all: ReadonlyMap<string, Operat
 }
 
 function isStream(output: Schema | StreamOf | undefined): output is StreamOf {
-	return output !== undefined && (output as StreamOf)['~flotilla'] === 'stream';
+	return (output as StreamOf | undefined)?.['~flotilla'] === 'stream';
 }
 
 function isObjectSchema(

@@ -155,7 +155,7 @@ test('waits that have timed out leave the next signal to the open one', async ()
 });
 
 // https://github.com/temporalio/sdk-python/issues/347: a signal that cannot be deserialized should be dropped.
-test('a signal that makes its schema throw is dropped, and the next one is taken', async () => {
+test('a signal that makes its schema throw is skipped, and the next one is taken', async () => {
 	await using replay = new Replay();
 	const Link = z.string().refine((text) => new URL(text).protocol === 'https:');
 	const saga = await begin(replay, { main: (s) => s.wait('link', Link) });
@@ -166,6 +166,30 @@ test('a signal that makes its schema throw is dropped, and the next one is taken
 	assert.equal(state, 'completed', error);
 	assert.equal(await saga.result(), 'https://example.com');
 });
+
+for (const remedy of ['a fixed schema', 'a valid signal']) {
+	test(`a wait whose signal does not match fails instead of timing out, and continues with ${remedy}`, async () => {
+		await using replay = new Replay();
+		const waitFor =
+			(schema: z.ZodType): Code =>
+			async (s) =>
+				`${await s.wait('paid', schema, { timeoutMs: dayMs })}`;
+		let saga = await begin(replay, { main: waitFor(z.int()) });
+		await saga.signal('paid', '12');
+		await saga.resting();
+		replay.clock.advance(dayMs);
+		const { state, error = '' } = await saga.resting();
+		assert.equal(state, 'failed');
+		assert.match(error, /its signal does not match the schema/);
+		if (remedy === 'a valid signal') await saga.signal('paid', 12);
+		else {
+			await saga.stop();
+			saga = await begin(replay, { main: waitFor(z.string()) });
+		}
+		await saga.retry();
+		assert.equal(await saga.result(), '12');
+	});
+}
 
 // https://github.com/inngest/inngest-js/issues/1617: a run stayed running until the timeout of a wait that had lost a race.
 test('a saga ends although a wait that has lost a race has a day left', async () => {

@@ -18,6 +18,7 @@ export async function begin(replay: Replay, codes: Readonly<Record<string, Code>
 		show,
 		signal: (name: string, data?: unknown) => tx((t) => t.signal('one', name, data)),
 		result: () => replay.settled(flows.observe(client, ({ sagaResult }) => sagaResult.run('one'))),
+		retry: () => replay.settled(adminClient(SagasAdmin, fleet).retry({ id: 'one' })),
 		stop: () => replay.stop(fleet),
 		/** Turns the clock until the journal has a step. */
 		async reached(step: string) {

@@ -48,8 +48,8 @@ export interface Saga<C, N extends Needs, U = never> {
 	/**
 	 * Waits until a transaction of this service calls `t.signal(id, name, data)`. Resolves with `undefined` on timeout.
 	 *
-	 * Signals with the same name are queued, and each wait takes the next. One that does not match the schema is dropped with
-	 * a warning in the log. A wait that has lost a `Promise.race` takes none, unless the code awaits it again.
+	 * Signals with the same name are queued, and each wait takes the next. It skips one that does not match the schema, and if no
+	 * other comes, the saga fails instead of timing out. A wait that has lost a `Promise.race` takes none, unless the code awaits it again.
 	 */
 	wait<S extends Schema>(
 		name: string,

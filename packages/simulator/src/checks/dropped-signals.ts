@@ -5,7 +5,7 @@ import { type Recording, textOf } from '../recording/recording.ts';
 import { type Action, SIGNALS, WAITS } from '../recording/records.ts';
 import type { Suspicion } from './suspicion.ts';
 
-const DROPPED = 'a saga dropped a signal that does not match its schema';
+const DROPPED = 'a saga skipped a signal that does not match its schema';
 
 /** Finds the sender and the wait of each signal that the platform has dropped because of its data. */
 export function droppedSignals({ logs, runs }: Recording): Suspicion[] {

@@ -136,7 +136,7 @@ function eventOf(
 			`the id of its person exceeds ${formatLimits.orderingKeyLength} characters`,
 		);
 	}
-	const orderingKey = type.key === undefined ? key : (fields[type.key] as string);
+	const orderingKey = type.key === undefined ? key : keyIn(type, type.key, fields, stored.value);
 	if (orderingKey.length > formatLimits.orderingKeyLength) {
 		throw rejection(type, `its ordering key exceeds ${formatLimits.orderingKeyLength} characters`);
 	}
@@ -152,6 +152,19 @@ function eventOf(
 			? undefined
 			: new CheckedData(type.data, stored.json, stored.value),
 	};
+}
+
+/** The key as subscribers see it, because a schema may normalize it. An erasure keeps the given spelling, so that it reaches both. */
+function keyIn(
+	type: LoggedType,
+	field: string,
+	given: Record<string, string>,
+	checked: unknown,
+): string {
+	const normal = type.erases
+		? undefined
+		: (checked as Record<string, unknown> | undefined)?.[field];
+	return typeof normal === 'string' ? normal : (given[field] as string);
 }
 
 function rejection(type: LoggedType, reason: string): FlotillaError {

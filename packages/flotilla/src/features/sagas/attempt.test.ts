@@ -25,7 +25,7 @@ async function attempt(
 		clock,
 		write,
 		readWaitInputs: async () => ({ nowMs: clock.wallMs(), signals: [], signalled: 0 }),
-		dropped: () => {},
+		skipped: () => {},
 		within: (_, work) => work({ signal: new AbortController().signal, idempotencyKey: '' }),
 		send: async () => {},
 		compensateChild: async () => undefined,

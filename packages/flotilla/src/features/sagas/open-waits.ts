@@ -1,4 +1,5 @@
 import { databaseLimits } from '../../database/limits.ts';
+import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { Clock, Timer } from '../../host/clock.ts';
 import type { Entry, Journal } from './journal.ts';
 import { SignalOrder } from './signal-order.ts';
@@ -20,8 +21,8 @@ export interface OpenWaitsParts {
 	readonly clock: Clock;
 	/** Reads the time, and the signals after a number. */
 	readonly readWaitInputs: (after: number) => Promise<WaitInputs>;
-	/** Called for a signal that is dropped, because the code cannot read it. */
-	readonly dropped: (signal: Signal, problem: string) => void;
+	/** Called for a signal that a wait passes over, because the code cannot read it. */
+	readonly skipped: (signal: Signal, problem: string) => void;
 }
 
 /** The attempt that has the waits. */
@@ -40,6 +41,8 @@ export class OpenWaits {
 	readonly #waits = new Map<string, Wait>();
 	/** The signals that were read and not taken, in order. */
 	readonly #signals = new Set<Signal>();
+	/** The signals that each wait has passed over. They stay stored until it has taken another one, so that a fixed schema gets them. */
+	readonly #unreadable = new Map<string, { readonly signal: Signal; readonly problem: string }[]>();
 	#lastSignal = 0;
 	#suspension: Suspension | undefined;
 	/** The waits that the last poll has left out. */
@@ -90,13 +93,13 @@ export class OpenWaits {
 				const untilMs = this.#untilMs(step, nowMs + forMs);
 				return this.#losers.has(step)
 					? { step, signals: [], untilMs: Infinity }
-					: { step, signals, untilMs };
+					: { step, signals, untilMs, takesLate: this.#unreadable.has(step) };
 			});
 			const first = firstEnd(this.order.sorted(open), [...this.#signals]);
 			if (first === undefined) return;
 			const { wait, atMs, signal } = first;
 			if (signal !== undefined) await this.#take(wait.step, signal, ended);
-			else if (atMs <= nowMs) ended(this.#end(wait.step, ''));
+			else if (atMs <= nowMs) ended(this.#timeOut(wait.step));
 			else this.#suspend({ untilMs: atMs, signalled }, atMs - nowMs);
 		} finally {
 			this.#isPolling = false;
@@ -104,13 +107,30 @@ export class OpenWaits {
 	}
 
 	async #take(step: string, signal: Signal, ended: (outcome: Entry) => void): Promise<void> {
-		const { journal, dropped } = this.#parts;
+		const { journal, skipped } = this.#parts;
 		const { problemOf, valueFor } = this.#waits.get(step) as Wait;
 		const problem = await problemOf?.(signal);
-		if (problem === undefined) ended(this.#end(step, valueFor?.(signal) ?? signal.value));
-		else dropped(signal, problem);
+		const passed = this.#unreadable.get(step) ?? [];
 		this.#signals.delete(signal);
+		if (problem !== undefined) {
+			skipped(signal, problem);
+			this.#unreadable.set(step, passed);
+			passed.push({ signal, problem });
+			return;
+		}
+		ended(this.#end(step, valueFor?.(signal) ?? signal.value));
+		for (const one of passed) journal.take(one.signal.number);
 		journal.take(signal.number);
+	}
+
+	/** A signal has come in time, so the code must not act as if none had. */
+	#timeOut(step: string): Entry {
+		const [first] = this.#unreadable.get(step) ?? [];
+		if (first === undefined) return this.#end(step, '');
+		const message = `The wait for '${first.signal.name}' is over, and its signal does not match the schema: ${first.problem}. Fix the schema or send a valid signal, and retry the saga.`;
+		throw new FlotillaError('FLOTILLA_INPUT_INVALID', message, {
+			details: { mustNotRepeat: true },
+		});
 	}
 
 	#end(step: string, value: string): Entry {

@@ -52,7 +52,7 @@ export async function checkReplay(
 		within: noEffect,
 		effectsOf: noEffect,
 		readWaitInputs: noEffect,
-		dropped: noEffect,
+		skipped: noEffect,
 		send: noEffect,
 		compensateChild: noEffect,
 		write: noEffect,

@@ -93,7 +93,7 @@ class World {
 				await this.work();
 				return outside;
 			},
-			dropped: () => {},
+			skipped: () => {},
 			within: (_, work) => work({ signal: new AbortController().signal, idempotencyKey: '' }),
 			send: async () => {},
 			compensateChild: async () => undefined,

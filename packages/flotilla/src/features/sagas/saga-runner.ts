@@ -237,9 +237,9 @@ export class SagaRunner {
 				if (reason !== undefined) throw reason;
 				return recorder.readWaitInputs(saga, after);
 			},
-			dropped: ({ name }, problem) => {
+			skipped: ({ name }, problem) => {
 				const fields = { saga: saga.id, operation: saga.operation, signal: name, error: problem };
-				log.warn('a saga dropped a signal that does not match its schema', fields);
+				log.warn('a saga skipped a signal that does not match its schema', fields);
 			},
 			send: async (step, command) =>
 				calls.within(compensationOf(step), () => this.#send(command), undefined),

@@ -28,6 +28,8 @@ export interface OpenWait {
 	/** The names of the signals that end it; none for a sleep. */
 	readonly signals: readonly string[];
 	readonly untilMs: number;
+	/** Whether a signal ends it even after its time. */
+	readonly takesLate?: boolean;
 }
 
 /** The end of a wait: a signal, or its time. */
@@ -50,9 +52,10 @@ export function firstEnd<W extends OpenWait>(
 		const [next] = wait.signals
 			.flatMap((name) => queues.get(name)?.[0] ?? [])
 			.sort((left, right) => left.number - right.number);
-		const signal = next !== undefined && next.atMs <= wait.untilMs ? next : undefined;
+		const signal =
+			next !== undefined && (wait.takesLate || next.atMs <= wait.untilMs) ? next : undefined;
 		if (signal !== undefined) queues.get(signal.name)?.shift();
-		return { wait, atMs: signal?.atMs ?? wait.untilMs, signal };
+		return { wait, atMs: Math.min(signal?.atMs ?? Infinity, wait.untilMs), signal };
 	});
 	return ends.toSorted((left, right) => left.atMs - right.atMs)[0];
 }

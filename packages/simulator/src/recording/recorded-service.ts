@@ -140,7 +140,8 @@ class RecordedService {
 			const isSaga = call.command?.isJournaled === true;
 			const saga = isSaga ? call.origin.holder : undefined;
 			const key = saga ?? (call.hasNewKey ? call.id : keyOf(address, caller, call.idempotencyKey));
-			const run = { ...common, kind, name: address, key, operation, handler, call };
+			const isOfStep = !call.hasNewKey && call.origin.kind === 'step';
+			const run = { ...common, kind, name: address, key, operation, handler, call, isOfStep };
 			const work = () => handler(input, call as never);
 			return this.#recording.run({ ...run, isSaga }, () =>
 				streaming ? recordedStream(work, this.#recording) : work(),

@@ -37,6 +37,8 @@ export interface HandlerRun {
 	readonly subscriber?: unknown;
 	/** The call of that operation. Its signal aborts at its deadline. */
 	readonly call?: { readonly signal: AbortSignal };
+	/** Whether a step of a saga has called that operation, directly or not. */
+	readonly isOfStep?: boolean;
 	/** Present for the runs of `ProjectionRuns`. */
 	readonly projection?: {
 		readonly name: string;
@@ -259,10 +261,10 @@ export function rootOf(run: HandlerRun): HandlerRun {
 
 /** Whether a run is a compensation, or a command that one has called. That of `compensateWith` has no cause. */
 export function isCompensation(run: HandlerRun): boolean {
-	return callersOf(run).some(({ kind, name, cause, key }) =>
+	return callersOf(run).some(({ kind, name, cause, isOfStep }) =>
 		kind === 'step'
 			? name.includes(' in the compensation of ')
-			: cause === undefined && key.includes('flotilla:step:'),
+			: cause === undefined && isOfStep === true,
 	);
 }
 

@@ -127,8 +127,8 @@ export const bank: readonly Mutant[] = [
 		file: 'packages/flotilla/src/work/unit-of-work.ts',
 		changes: [
 			[
-				'	insertOnlyRecord(session, key, record, times);',
-				'	await insertRecord(session, key, record, times);',
+				'	insertOnlyRecord(session, key, encryptedRecord(record, cipher), times);',
+				'	await insertRecord(session, key, encryptedRecord(record, cipher), times);',
 			],
 			[
 				'	find(key: RecordKey, context?: Context): Promise<IdempotencyRecord | undefined> {\n',

@@ -160,7 +160,7 @@ function duplicates(scenario: Register): void {
 				},
 				async ({ failure }) => {
 					for (const [note, effect] of [
-						['before', 'none'],
+						['before', 'unknown'],
 						['after', 'done'],
 					] as const) {
 						runs = 0;

@@ -155,7 +155,7 @@ export class RecordedHandles {
 			};
 			const outcome = begin(
 				name,
-				(handle: Members) => part(`in step '${name}'`, () => working(handle)),
+				withTextOf(work, (handle: Members) => part(`in step '${name}'`, () => working(handle))),
 				typeof compensate === 'function'
 					? { ...(options as object), compensate: compensating }
 					: withCompensationSite(options, cause),
@@ -216,4 +216,9 @@ function withCompensationSite(options: unknown, step: Action | undefined): unkno
 				result,
 			),
 	};
+}
+
+/** Gives a wrapper the text of the code that it wraps, by which the platform tells the versions of a saga apart. */
+export function withTextOf<Wrapper extends object>(code: unknown, wrapper: Wrapper): Wrapper {
+	return Object.assign(wrapper, { toString: () => String(code) });
 }

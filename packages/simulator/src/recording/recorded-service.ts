@@ -5,7 +5,7 @@ import type { Projection } from 'flotilla/projections';
 import { getOrAdd, mapped } from '../kernel/collections.ts';
 import { captureCallSite } from './call-site.ts';
 import type { Members, Method } from './members.ts';
-import { RecordedHandles } from './recorded-handles.ts';
+import { RecordedHandles, withTextOf } from './recorded-handles.ts';
 import { type Open, recordedRead } from './recorded-read.ts';
 import { recordedStream } from './recorded-stream.ts';
 import type { Recording } from './recording.ts';
@@ -122,10 +122,11 @@ class RecordedService {
 				const watched = operation && this.#process.onSaga(operation, work);
 				const { run } = recording.scope;
 				if (run !== undefined && !run.isSaga) run.isDelegated = true;
-				return (saga as (work: (s: Members) => unknown) => unknown)((given) => {
+				const recorded = (given: Members): unknown => {
 					const s = watched?.(given) ?? given;
 					return work(run === undefined ? s : this.#handles.saga(s, run));
-				});
+				};
+				return (saga as (work: (s: Members) => unknown) => unknown)(withTextOf(work, recorded));
 			},
 		});
 	}

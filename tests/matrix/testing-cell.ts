@@ -5,11 +5,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { serveMesh } from '@flotilla/mesh';
 import { UsageError } from '@flotilla/server/cli';
+import { lockContracts } from 'flotilla/gateway';
 import { freePorts } from '../../benchmarks/src/load/ports.ts';
 import { deploy } from '../../packages/cli/src/deploy/deploy.ts';
 import { RunningCommand } from '../../packages/cli/src/run/testing-running-command.ts';
 import { dropDatabases, url } from '../backup/testing-places.ts';
-import { contracts, policy } from './testing-app.ts';
+import { appNamed, contracts, policy } from './testing-app.ts';
 import { features } from './testing-features.ts';
 import { type Engine, MEMBERS, type Start, type Way } from './testing-ways.ts';
 
@@ -48,6 +49,8 @@ async function projectOf(
 	writeFileSync(join(path, 'package.json'), '{ "type": "module" }');
 	writeFileSync(join(path, 'app.ts'), `${source} export default appNamed('${name}');`);
 	writeFileSync(join(path, 'flotilla.config.ts'), `export default ${JSON.stringify(config)};`);
+	const served = appNamed(name).services.map(({ contract }) => contract);
+	writeFileSync(join(path, 'contracts.lock.json'), JSON.stringify(lockContracts(served)));
 	return path;
 }
 

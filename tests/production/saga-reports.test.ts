@@ -191,6 +191,27 @@ for (const remedy of ['a fixed schema', 'a valid signal']) {
 	});
 }
 
+for (const source of ['step', 'signal']) {
+	test(`a union drops no field of a ${source}`, async () => {
+		await using replay = new Replay();
+		const Net = z.object({ net: z.int() });
+		const output = z.union([Net, Net.extend({ tax: z.int() })]);
+		const price = { net: 10, tax: 2 };
+		const saga = await begin(replay, {
+			main: (s) =>
+				source === 'step'
+					? s.step('price', () => price, { output })
+					: s.wait('price', output, { timeoutMs: dayMs }),
+		});
+		await saga.signal('price', price);
+		await saga.resting();
+		replay.clock.advance(dayMs);
+		const { state, error = '' } = await saga.resting();
+		assert.equal(state, 'failed');
+		assert.match(error, /tax: This field would be lost/);
+	});
+}
+
 // https://github.com/inngest/inngest-js/issues/1617: a run stayed running until the timeout of a wait that had lost a race.
 test('a saga ends although a wait that has lost a race has a day left', async () => {
 	await using replay = new Replay();

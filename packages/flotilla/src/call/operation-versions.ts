@@ -22,6 +22,8 @@ export interface StoredResponse {
 export interface OperationVersions extends VersionRange {
 	/** Converts a response of the current version; `undefined` if that version is not served, or the conversion fails. */
 	olderResponse(version: number, response: StoredResponse): StoredResponse | undefined;
+	/** Converts a response that an older version has stored; `undefined` if nothing shows what it means in the current one. */
+	currentResponse(version: number, response: StoredResponse): StoredResponse | undefined;
 }
 
 /** The call of an older version, for which the current one runs. */

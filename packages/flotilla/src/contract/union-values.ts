@@ -22,7 +22,11 @@ export function checkWhole(schema: WireSchema, value: unknown): Checked | Promis
 }
 
 /** Returns the result of a check, or issues if it lacks fields of an alternative that the given value is meant as. */
-export function withoutLoss({ json }: WireSchema, given: unknown, checked: Checked): Checked {
+export function withoutLoss(
+	{ json }: Pick<WireSchema, 'json'>,
+	given: unknown,
+	checked: Checked,
+): Checked {
 	if (checked.issues !== undefined || !hasUnion(json)) return checked;
 	const issues: { path: string; message: string }[] = [];
 	const visit = (place: Place, kept: unknown): void => {

@@ -420,11 +420,11 @@ export const errorTable = {
 		remedy: 'Do not send the command again. Read the current state with a query.',
 	},
 	FLOTILLA_RESULT_OF_OTHER_VERSION: {
-		when: 'A command was retried in another major version of its contract, to which its recorded response cannot be converted.',
+		when: 'A retry or a saga has met a response that another major version of the contract has stored, and nothing converts it.',
 		effect: 'done',
 		status: 409,
 		remedy:
-			'Retry it in the version of its first attempt, or read the current state with a query. Do not use a new key.',
+			'Give `olderVersion` the conversion `recorded`, or retry in the version of the first attempt. Do not use a new key.',
 	},
 	FLOTILLA_RESULT_UNREADABLE: {
 		when: 'A command was retried or a saga continues, but its stored result is encrypted with a key that the process lacks.',

@@ -25,6 +25,8 @@ export interface AnyConversion {
 	readonly errors?: Readonly<
 		Record<string, ((data: never, errors: never) => DeclaredError) | undefined>
 	>;
+	/** The reverse of `output` and `errors`, for responses that the older version has stored. */
+	readonly recorded?: Pick<AnyConversion, 'output' | 'errors'>;
 }
 
 /**
@@ -33,7 +35,8 @@ export interface AnyConversion {
  *
  * An operation needs a conversion only where the types do not fit: `input` turns an old input into a current one,
  * `output` a current result, or each value of a stream, into an old one, and `errors` has a function for each declared
- * error that the old version lacks or describes otherwise. An event with a new upcaster needs `data`, which turns a current event into an
+ * error that the old version lacks or describes otherwise. `recorded` has their reverse, for retries and sagas that meet a response
+ * which the old version has stored. An event with a new upcaster needs `data`, which turns a current event into an
  * old one, as long as the old version has subscribers.
  *
  * @throws {FlotillaError} `FLOTILLA_SERVICE_INVALID`: the current version lacks an operation of the old one, or an event has
@@ -132,7 +135,17 @@ type IsOptional<T, Name> = Readonly<Record<never, never>> extends T ? Name : nev
 /** The conversions of one operation. */
 type Conversion<Old, Current> = Step<'input', InputFor<Old, 'output'>, InputFor<Current, 'input'>> &
 	Step<'output', ResponseFor<Current, 'output'>, ResponseFor<Old, 'input'>> &
-	ErrorSteps<Old, Current>;
+	ErrorSteps<Old, Current> & { readonly recorded?: RecordedSteps<Old, Current> };
+
+interface RecordedSteps<Old, Current> {
+	readonly output?: (output: ResponseFor<Old, 'output'>) => ResponseFor<Current, 'input'>;
+	readonly errors?: {
+		readonly [Code in keyof ErrorsOf<Old>]?: ErrorStep<
+			Current,
+			OutputOf<ErrorSchema<ErrorsOf<Old>[Code]>>
+		>;
+	};
+}
 
 type Step<Name extends string, From, To> = [From] extends [To]
 	? { readonly [N in Name]?: (value: From) => To }

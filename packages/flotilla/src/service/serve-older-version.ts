@@ -9,6 +9,7 @@ import { DeclaredError, isDeclaredError } from '../contract/declared-error.ts';
 import { wireForm } from '../contract/wire-form.ts';
 import { FlotillaError, isFlotillaError } from '../errors/flotilla-error.ts';
 import type { Telemetry } from '../telemetry/telemetry.ts';
+import { bareMessage } from '../transport/error-body.ts';
 import { succeeded } from '../work/command-record.ts';
 import { countedIfDeprecated } from './deprecated-calls.ts';
 import type { AnyConversion, OlderVersion } from './older-version.ts';
@@ -125,7 +126,7 @@ function convertedError(error: unknown, operation: Operation, conversion: AnyCon
 	if (isDeclaredError(error))
 		return olderError({ operation, conversion }, error.code, error.data) ?? error;
 	if (!isFlotillaError(error)) return error;
-	const { code, message, effect, details } = error;
+	const { code, effect, details } = error;
 	const own = { ...details, operation: operation.address };
-	return new FlotillaError(code, message, { effect, details: own, cause: error });
+	return new FlotillaError(code, bareMessage(error), { effect, details: own, cause: error });
 }

@@ -23,6 +23,8 @@ export interface ServedVersions extends OperationVersions {
 	readonly older: ReadonlyMap<number, OlderOperation>;
 	/** Like `since`, for the input alone: a rollback to this version can run work that the current one has stored. */
 	readonly inputSince: number;
+	/** Like `since`, for the response alone. */
+	readonly responseSince: number;
 }
 
 /** By the name of the operation. */
@@ -59,21 +61,32 @@ function versionsOf(current: Operation, newestFirst: readonly OlderOperation[]):
 		version: current.version,
 		since: oldestWhile((one) => hasSameInput(one) && !convertsResponses(one)),
 		inputSince: oldestWhile(hasSameInput),
+		responseSince: oldestWhile((one) => !convertsResponses(one)),
 		olderResponse(version, response) {
 			const one = older.get(version);
-			try {
-				return one && convertResponse(current, one, response);
-			} catch {
-				// The call itself reports the failure of the conversion.
-				return undefined;
-			}
+			return one && convertResponse(current, one, response);
+		},
+		currentResponse(version, response) {
+			const one = older.get(version);
+			return one && fromRecorded(one, current, response);
 		},
 	};
 }
 
-export function convertsResponses({
-	conversion: { output, errors = {} },
-}: OlderOperation): boolean {
+/** A response that is converted one way has changed its meaning, so only the reverse conversion can read it. */
+function fromRecorded(
+	{ operation, conversion }: OlderOperation,
+	current: Operation,
+	response: StoredResponse,
+): StoredResponse | undefined {
+	const { recorded = {} } = conversion;
+	const partOf = ({ output, errors }: AnyConversion): unknown =>
+		response.outcome === succeeded ? output : errors?.[response.outcome];
+	if (partOf(conversion) !== undefined && partOf(recorded) === undefined) return undefined;
+	return convertResponse(operation, { operation: current, conversion: recorded }, response);
+}
+
+function convertsResponses({ conversion: { output, errors = {} } }: OlderOperation): boolean {
 	return output !== undefined || Object.keys(errors).length > 0;
 }
 
@@ -87,21 +100,26 @@ export function olderError(
 	return conversion.errors?.[code]?.(data as never, makers as never) ?? makers[code]?.(data);
 }
 
+/** Returns `undefined` if the conversion fails. A call that needs it reports that itself. */
 function convertResponse(
-	current: Operation,
-	older: OlderOperation,
+	from: Operation,
+	to: OlderOperation,
 	{ outcome, value }: StoredResponse,
 ): StoredResponse | undefined {
-	const { operation, conversion } = older;
-	if (outcome === succeeded) {
-		const result = checked(current.output, value);
-		const converted = conversion.output ? conversion.output(result as never) : result;
-		return { outcome, value: inWireForm(operation.output, converted) };
+	const { operation, conversion } = to;
+	try {
+		if (outcome === succeeded) {
+			const result = checked(from.output, value);
+			const converted = conversion.output ? conversion.output(result as never) : result;
+			return { outcome, value: inWireForm(operation.output, converted) };
+		}
+		const type = from.errors.get(outcome);
+		const error = type && olderError(to, outcome, checked(type.data, value));
+		const data = error && operation.errors.get(error.code)?.data;
+		return error && { outcome: error.code, value: inWireForm(data, error.data) };
+	} catch {
+		return undefined;
 	}
-	const type = current.errors.get(outcome);
-	const error = type && olderError(older, outcome, checked(type.data, value));
-	const data = error && operation.errors.get(error.code)?.data;
-	return error && { outcome: error.code, value: inWireForm(data, error.data) };
 }
 
 function inWireForm(schema: WireSchema | undefined, value: unknown): unknown {

@@ -65,18 +65,30 @@ export function checkSameInput(
 	throw errorOf(call.operation, 'FLOTILLA_IDEMPOTENCY_KEY_REUSED', message, 'none');
 }
 
+interface Replay {
+	readonly command: CommandForms;
+	readonly versions?: OperationVersions | undefined;
+	readonly source: 'record' | 'delegate';
+}
+
 /** Returns the result, or throws the error, that a record holds. */
 export function responseOf(
 	call: CallContext,
 	record: IdempotencyRecord,
-	{ command: forms, source }: { command: CommandForms; source: 'record' | 'delegate' },
+	{ command: forms, versions, source }: Replay,
 ): unknown {
 	const { command, operation, forwarding } = call;
 	const withheld = withheldResponse(call, record);
 	if (withheld !== undefined) throw withheld;
 	const found = findResponse(forms, record);
 	const isOlder = found?.for === 'older' && forwarding !== undefined;
-	const response = isOlder ? found.response : currentResponse(call, record, found?.response);
+	const response = isOlder
+		? found.response
+		: currentResponse(
+				call,
+				record,
+				found?.response ?? versions?.currentResponse(record.version ?? 1, record),
+			);
 	const isResult = response.outcome === succeeded;
 	if (command !== undefined) {
 		command.adopt(isResult ? 'done' : 'none');

@@ -242,8 +242,8 @@ export class CommandRunner {
 
 	/** Returns the recorded result, or throws the recorded error. Waits if the command was delegated. */
 	async #replay(call: CallContext, run: CommandRun, recorded: IdempotencyRecord): Promise<unknown> {
-		const { command } = run;
-		const replay = { command, source: 'record' } as const;
+		const { command, versions } = run;
+		const replay = { command, versions, source: 'record' } as const;
 		checkSameInput(call, recorded, command);
 		if (recorded.outcome !== resultDeferred) return responseOf(call, recorded, replay);
 		if (!traitsOf(call.origin).awaitsResult) {
@@ -254,7 +254,7 @@ export class CommandRunner {
 		const source = call.command?.state === 'delegated' ? 'delegate' : 'record';
 		const final = await this.deferredResults.wait(run.key, call);
 		checkSameInput(call, final, command);
-		return responseOf(call, final, { command, source });
+		return responseOf(call, final, { command, versions, source });
 	}
 }
 

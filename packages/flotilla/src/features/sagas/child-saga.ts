@@ -1,13 +1,14 @@
-import type { Operation } from '../../contract/compile-operations.ts';
+import { versionIn } from '../../context/identity.ts';
 import { DeclaredError } from '../../contract/declared-error.ts';
 import { isFlotillaError } from '../../errors/flotilla-error.ts';
 import type { Limits } from '../../limits.ts';
 import type { StartedSaga } from '../../service/saga-control.ts';
+import type { ServedVersions } from '../../service/served-versions.ts';
 import type { Attempt } from './attempt.ts';
 import { incompatible } from './incompatibility.ts';
 import type { Entry } from './journal.ts';
 import { parentOption } from './saga-input.ts';
-import { settledOf } from './saga-results.ts';
+import { readResponse, settledOf } from './saga-results.ts';
 import type { BegunSaga } from './saga-store.ts';
 import { childSignal } from './signals.ts';
 
@@ -16,7 +17,7 @@ interface StartingTransaction {
 }
 
 export interface ChildCall {
-	readonly command: Operation;
+	readonly versions: ServedVersions;
 	readonly name: string;
 	readonly input: unknown;
 	readonly options: object | undefined;
@@ -29,9 +30,10 @@ export interface ChildCall {
 export async function runChild(
 	attempt: Attempt,
 	parent: BegunSaga,
-	{ command, name, input, options }: ChildCall,
+	{ versions, name, input, options }: ChildCall,
 	{ callDepth }: Limits,
 ): Promise<unknown> {
+	const command = versions.current;
 	const subject = `The child saga ${command.address} did not start`;
 	const start = async (t: unknown): Promise<string> => {
 		if (parent.depth >= callDepth)
@@ -45,19 +47,28 @@ export async function runChild(
 		compensationFor: (child) => ({ child: String(child) }),
 	});
 	const wait = { signals: [childSignal(String(id))], forMs: Infinity };
-	const ended = await attempt.wait(`end of child ${name}`, wait, (entry) => read(command, entry));
+	const ended = await attempt.wait(`end of child ${name}`, wait, (entry) =>
+		read(versions, entry, parent),
+	);
 	const { value, error } = ended as ReturnType<typeof read>;
 	if (error !== undefined) throw error;
 	return value;
 }
 
 function read(
-	command: Operation,
+	versions: ServedVersions,
 	{ step, value }: Entry,
+	parent: BegunSaga,
 ): { readonly value?: unknown; readonly error?: DeclaredError } {
-	const settled = settledOf(command, JSON.parse(value));
+	const command = versions.current;
+	const settled = settledOf(versions, readResponse(value, versionIn(parent.operation)));
 	if ('problem' in settled) {
-		throw incompatible({ problem: `the stored result of '${step}' ${settled.problem}`, step });
+		const isNewer = (settled.ofVersion ?? 0) > command.version;
+		throw incompatible({
+			problem: `the stored result of '${step}' ${settled.problem}`,
+			step,
+			isNewer,
+		});
 	}
 	if ('value' in settled) return settled;
 	const { error } = settled;

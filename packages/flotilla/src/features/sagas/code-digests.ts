@@ -1,3 +1,4 @@
+import type { Contract } from '../../contract/contract.ts';
 import { fnv1a } from '../../contract/fnv1a.ts';
 
 type Code = (...args: never[]) => unknown;
@@ -11,8 +12,19 @@ export class CodeDigests {
 	/** By text. A function is a new object for each saga, but an app has few texts. */
 	readonly #digests = new Map<string, number>();
 
+	readonly #versions: string;
+
+	/** @param needs The same text returns other values once it calls another major version. */
+	constructor(needs: readonly Pick<Contract, 'name' | 'version'>[] = []) {
+		const later = needs.filter(({ version }) => version > 1);
+		this.#versions = later
+			.map(({ name, version }) => `${name}@${version}`)
+			.sort()
+			.join();
+	}
+
 	of(...functions: readonly Code[]): number {
-		return fnv1a(functions.map((one) => this.#ofText(String(one))).join());
+		return fnv1a(this.#versions + functions.map((one) => this.#ofText(String(one))).join());
 	}
 
 	#ofText(text: string): number {

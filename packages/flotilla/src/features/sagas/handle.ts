@@ -5,6 +5,7 @@ import type { Operation } from '../../contract/compile-operations.ts';
 import type { Schema } from '../../contract/schema.ts';
 import type { Limits } from '../../limits.ts';
 import type { SagaStep } from '../../service/saga.ts';
+import { type ServedVersions, servedVersionsOf } from '../../service/served-versions.ts';
 import type { Service } from '../../service/service.ts';
 import { boundMembers } from '../../work/bound-members.ts';
 import { jobLimits } from '../jobs/limits.ts';
@@ -34,15 +35,19 @@ export type Attempts = WeakMap<CallContext, SagaAttempt>;
 export interface HandleParts extends StepOptionsParts {
 	/** The commands of the service, by name. */
 	readonly commands: Readonly<Record<string, Operation>>;
+	/** By the name of the operation. */
+	readonly versions: ReadonlyMap<string, ServedVersions>;
 	readonly digests: CodeDigests;
 }
 
-export function handlePartsOf({ contract, needs }: Service, limits: Limits): HandleParts {
+export function handlePartsOf(service: Service, limits: Limits): HandleParts {
+	const { contract, needs } = service;
 	return {
 		commands: commandsByName(contract),
 		commandsByNeed: commandsByNeed(needs),
 		limits,
-		digests: new CodeDigests(),
+		versions: servedVersionsOf(service),
+		digests: new CodeDigests(Object.values(needs)),
 	};
 }
 
@@ -120,7 +125,8 @@ function handleOf(
 			parts.commands,
 			(command) => (name: string, input: unknown, options?: object) => {
 				check(name, `The child saga ${command.address} did not start`);
-				const child = { command, name, input, options };
+				const versions = parts.versions.get(command.name) as ServedVersions;
+				const child = { versions, name, input, options };
 				return attempt.watched(runChild(attempt, saga, child, parts.limits));
 			},
 		),

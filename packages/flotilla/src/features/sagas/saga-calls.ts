@@ -172,14 +172,19 @@ export class SagaCalls {
 
 	/** @throws {FlotillaError} The result does not match the contract. */
 	async result(result: unknown): Promise<SagaResponse> {
-		return recordOfResult(this.call, result);
+		return this.#inVersion(await recordOfResult(this.call, result));
 	}
 
 	/** @throws {FlotillaError} The data of the error does not match the contract. */
 	rejection(rejection: Rejection): SagaResponse {
 		if ('reason' in rejection) return { outcome: compensated, value: rejection.reason };
 		const error = new DeclaredError(this.call.operation.address, rejection.code, rejection.data);
-		return recordOfError(this.call, error);
+		return this.#inVersion(recordOfError(this.call, error));
+	}
+
+	#inVersion(response: SagaResponse): SagaResponse {
+		const { version, responseSince: since } = this.versions;
+		return { ...response, versions: { since, version } };
 	}
 
 	#callOf(part: string): CallContext {

@@ -156,8 +156,7 @@ export class SagaRecorder {
 			? await calls.result(decision.result)
 			: calls.rejection(decision.rejection);
 		const outcome = isCompleted ? completedOutcome : JSON.stringify(decision.rejection);
-		const { version } = calls.versions;
-		const stored = JSON.stringify(version === 1 ? response : { ...response, version });
+		const stored = JSON.stringify(response);
 		const next = { state: 'ended', outcome, response: this.#parts.cipher.encrypt(stored) } as const;
 		let caller: CallerRecord | undefined;
 		await this.#enter(saga, journal, next, async (session) => {

@@ -1,5 +1,5 @@
 import { digestOf } from '../../call/input-digest.ts';
-import { overlap, type VersionRange } from '../../call/operation-versions.ts';
+import { overlap, type StoredResponse, type VersionRange } from '../../call/operation-versions.ts';
 import { clientOrigin, identityOfWork, lastingAddress, traitsOf } from '../../context/identity.ts';
 import { readOrigin } from '../../context/origin.ts';
 import type { Sql } from '../../database/sql.ts';
@@ -16,7 +16,10 @@ import { type BegunSaga, inputOf } from './saga-store.ts';
 import { signalParent } from './signals.ts';
 
 /** The result or the error with which a saga ends. */
-export type SagaResponse = Pick<IdempotencyRecord, 'outcome' | 'value'>;
+export interface SagaResponse extends StoredResponse {
+	/** The major versions in which it means what its code has meant. Absent in the platform's errors, and in the data of 0.1. */
+	readonly versions?: VersionRange | undefined;
+}
 
 /** The idempotency record of the command that has called a saga. */
 export interface CallerRecord {

@@ -1,3 +1,4 @@
+import { overlap } from '../../call/operation-versions.ts';
 import type { Context } from '../../context/context.ts';
 import { lastingAddress } from '../../context/identity.ts';
 import { givenId } from '../../context/tenant-ids.ts';
@@ -10,7 +11,7 @@ import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { recordedError } from '../../errors/recorded-errors.ts';
 import type { Database, SqlSession } from '../../host/database.ts';
 import type { SagaStatus } from '../../service/saga-control.ts';
-import { convertsResponses, type ServedVersions } from '../../service/served-versions.ts';
+import type { ServedVersions } from '../../service/served-versions.ts';
 import { succeeded } from '../../work/command-record.ts';
 import type { DeferredResults } from '../../work/deferred-results.ts';
 import type { RecordKey } from '../../work/idempotency-store.ts';
@@ -47,26 +48,23 @@ export function endKey(id: string): RecordKey {
 
 /** Implements `sagaResult`: waits until a saga has ended, or the caller has left. */
 export async function awaitResult(
-	command: Operation,
+	versions: ServedVersions,
 	id: string,
 	parts: {
 		readonly database: Database;
 		readonly results: DeferredResults;
 		readonly cipher: ResultCipher;
 		readonly context: Context;
-		readonly versions: ServedVersions | undefined;
 	},
 ): Promise<unknown> {
 	const { database, results, context, cipher } = parts;
+	const command = versions.current;
 	for (;;) {
 		using waiting = results.watch(endKey(id), context);
 		const response = await database.snapshot((session) =>
 			findResponse(session, { command, id, cipher }),
 		);
-		if (response !== undefined) {
-			checkSameMeaning(id, response, parts.versions);
-			return resultOf(command, id, response);
-		}
+		if (response !== undefined) return resultOf(versions, givenId(id), response);
 		const why = await waiting.changed;
 		const { reason } = context.cancellation;
 		if (reason === undefined && why !== 'leave') continue;
@@ -82,7 +80,7 @@ async function findResponse(
 		id,
 		cipher,
 	}: { readonly command: Operation; readonly id: string; readonly cipher: ResultCipher },
-): Promise<VersionedResponse | undefined> {
+): Promise<SagaResponse | undefined> {
 	const { rows } = await session.query(sql`
 		select state, response, version from flotilla_sagas
 		where id = ${id} and operation = ${lastingAddress(command.address)}`);
@@ -91,23 +89,12 @@ async function findResponse(
 	if (saga === undefined || (saga.state === 'ended' && saga.response === null))
 		throw sagaNotFound(command, givenId(id));
 	if (saga.state !== 'ended') return undefined;
-	return { version: Number(saga.version), ...JSON.parse(cipher.decrypt(String(saga.response))) };
+	return readResponse(cipher.decrypt(String(saga.response)), Number(saga.version));
 }
 
-/** A response, and the major version of the code that has ended its saga. */
-type VersionedResponse = SagaResponse & { readonly version: number };
-
-/** A schema does not show another unit, but a conversion between the two versions does. */
-function checkSameMeaning(
-	id: string,
-	response: VersionedResponse,
-	versions?: ServedVersions,
-): void {
-	const older = versions?.older.get(response.version);
-	if (older === undefined || !convertsResponses(older)) return;
-	if (recordedError(older.operation.address, response) !== undefined) return;
-	const message = `The saga ${givenId(id)} has ended in ${older.operation.address}, whose response cannot be converted to this version.`;
-	throw new FlotillaError('FLOTILLA_RESULT_OF_OTHER_VERSION', message, { effect: 'none' });
+/** @param version That of its saga, in which a response without one was made. */
+export function readResponse(json: string, version: number): SagaResponse {
+	return { versions: { since: version, version }, ...JSON.parse(json) };
 }
 
 export function sagaNotFound({ address }: Operation, id: string): FlotillaError {
@@ -117,27 +104,50 @@ export function sagaNotFound({ address }: Operation, id: string): FlotillaError 
 	);
 }
 
-function resultOf(command: Operation, id: string, response: SagaResponse): unknown {
-	const settled = settledOf(command, response);
+function resultOf(versions: ServedVersions, id: string, response: SagaResponse): unknown {
+	const settled = settledOf(versions, response);
 	if ('value' in settled) return settled.value;
 	if ('error' in settled) throw settled.error;
-	throw new FlotillaError(
-		'FLOTILLA_OUTPUT_INVALID',
-		`The result of the saga ${id} ${settled.problem}.`,
-	);
+	const code = settled.ofVersion ? 'FLOTILLA_RESULT_OF_OTHER_VERSION' : 'FLOTILLA_OUTPUT_INVALID';
+	throw new FlotillaError(code, `The result of the saga ${id} ${settled.problem}.`, {
+		effect: 'none',
+	});
+}
+
+/** A schema does not show another unit, so a response of another major version needs a conversion, or the proof that there is none. */
+function inCurrentVersion(
+	versions: ServedVersions,
+	response: SagaResponse,
+): SagaResponse | undefined {
+	const { current, version, responseSince: since } = versions;
+	if (response.versions === undefined || overlap(response.versions, { since, version }))
+		return response;
+	if (response.outcome === succeeded && current.output === undefined) return response;
+	return versions.currentResponse(response.versions.version, response);
 }
 
 /** Reads the response of a saga by the contract of its command. A problem is the rest of a sentence. */
 export function settledOf(
-	command: Operation,
-	response: SagaResponse,
+	versions: ServedVersions,
+	stored: SagaResponse,
 ):
 	| { readonly value: unknown }
 	| { readonly error: DeclaredError | FlotillaError }
-	| { readonly problem: string } {
-	const { outcome, value } = response;
-	const stopped = recordedError(command.address, response);
+	| { readonly problem: string; readonly ofVersion?: number } {
+	const command = versions.current;
+	const stopped = recordedError(command.address, stored);
 	if (stopped !== undefined) return { error: stopped };
+	const response = inCurrentVersion(versions, stored);
+	if (response === undefined) {
+		const ofVersion = stored.versions?.version ?? 1;
+		const remedy =
+			ofVersion < command.version ? ': give `olderVersion` the conversion `recorded`' : '';
+		return {
+			problem: `is of version ${ofVersion} of the contract, and nothing converts it${remedy}`,
+			ofVersion,
+		};
+	}
+	const { outcome, value } = response;
 	const schema = outcome === succeeded ? command.output : command.errors.get(outcome)?.data;
 	const checked = schema === undefined ? { value } : checkNow(schema, value);
 	if (checked.issues !== undefined) {

@@ -1,7 +1,6 @@
 import type { CallContext } from '../../call/call-context.ts';
 import type { Context } from '../../context/context.ts';
 import { uuidV7 } from '../../context/identifiers.ts';
-import { lastingAddress } from '../../context/identity.ts';
 import type { Owner } from '../../context/tenant-ids.ts';
 import type { Operation } from '../../contract/compile-operations.ts';
 import { separateReads } from '../../database/single-statement.ts';
@@ -10,6 +9,7 @@ import type { Database } from '../../host/database.ts';
 import type { FeatureParts, WithMiddleware } from '../../service/feature.ts';
 import { loggerOf } from '../../service/running-service.ts';
 import type { SagaStatus } from '../../service/saga-control.ts';
+import type { ServedVersions } from '../../service/served-versions.ts';
 import type { AnyImplementation, Service } from '../../service/service.ts';
 import { StoredCommands } from '../../service/stored-commands.ts';
 import type { CommandRunner } from '../../work/command.ts';
@@ -157,9 +157,7 @@ export class ServiceSagas {
 	): Promise<unknown> {
 		if (!isSagaId(id)) throw sagaNotFound(command, id);
 		const found = await this.#ids.resolve(separateReads(this.#database), whose, id);
-		const versions = this.#checkParts.commands.get(lastingAddress(command.address))?.versions;
-		return awaitResult(command, found.id, {
-			versions,
+		return awaitResult(this.#handleParts.versions.get(command.name) as ServedVersions, found.id, {
 			database: this.#database,
 			results: this.#results,
 			cipher: this.#checkParts.cipher,

@@ -2,7 +2,7 @@ import type { Schema } from '../../contract/schema.ts';
 import { errorText } from '../../errors/error-text.ts';
 import type { Attempt } from './attempt.ts';
 import type { Entry } from './journal.ts';
-import { readResult, validated } from './step-result.ts';
+import { readResult, validatedWhole } from './step-result.ts';
 import { readValue } from './stored-value.ts';
 import type { Signal } from './waits.ts';
 
@@ -47,6 +47,6 @@ async function problemOf(schema: Schema, { value }: Signal): Promise<string | un
 	} catch (error) {
 		return errorText(error);
 	}
-	const checked = validated(schema, readValue(value));
+	const checked = validatedWhole(schema, readValue(value));
 	return 'problem' in checked ? checked.problem : undefined;
 }

@@ -1,4 +1,5 @@
-import type { Schema } from '../../contract/schema.ts';
+import { type JsonSchema, jsonSchemaOf, type Schema } from '../../contract/schema.ts';
+import { withoutLoss } from '../../contract/union-values.ts';
 import { schemaVersionOf, type Upcastable, upcast } from '../../contract/upcast.ts';
 import type { Limits } from '../../limits.ts';
 import { incompatible } from './incompatibility.ts';
@@ -36,7 +37,7 @@ export function storedResult(
 		const message = `The step '${step}' of a saga returned something that cannot be stored: ${(error as Error).message}.`;
 		throw new TypeError(message, { cause: error });
 	}
-	const checked = type.schema && validated(type.schema, readValue(value));
+	const checked = type.schema && validatedWhole(type.schema, readValue(value));
 	const schemaVersion = schemaVersionOf(type);
 	if (checked === undefined)
 		return { value, schemaVersion, codeDigest: value === '' ? undefined : type.codeDigest?.() };
@@ -68,7 +69,7 @@ export function readResult(
 	}
 	const isUnchecked = type.schema === undefined && schemaVersion === schemaVersionOf(type);
 	if (isUnchecked && codeDigest !== undefined && codeDigest !== type.codeDigest?.()) {
-		const problem = `its code has changed, and ${subject} may have another shape: give that step an \`output\``;
+		const problem = `its code or the major version of a contract that it needs has changed, and ${subject} may have another shape: give that step an \`output\``;
 		throw incompatible({ problem, step });
 	}
 	const checked = type.schema === undefined ? current : validated(type.schema, current.value);
@@ -79,8 +80,34 @@ export function readResult(
 	});
 }
 
+/** Like `validated`, for a new value: a field that a union would drop is a problem. */
+export function validatedWhole(schema: Schema, value: unknown): ReturnType<typeof validated> {
+	const checked = validated(schema, value);
+	// The code of a saga makes its schemas anew for each attempt, so their JSON form is made only if a field is gone.
+	if ('problem' in checked || !lacksField(checked.value, value)) return checked;
+	const [lost] = withoutLoss({ json: jsonFormOf(schema) }, value, checked).issues ?? [];
+	return lost === undefined ? checked : { problem: `${lost.path}: ${lost.message}` };
+}
+
+function lacksField(kept: unknown, given: unknown): boolean {
+	if (typeof given !== 'object' || given === null || typeof kept !== 'object' || kept === null)
+		return false;
+	return Object.entries(given).some(
+		([key, inner]) => !(key in kept) || lacksField(Reflect.get(kept, key), inner),
+	);
+}
+
+/** Unlike a contract, a saga may use a schema that has none. */
+function jsonFormOf(schema: Schema): JsonSchema {
+	try {
+		return jsonSchemaOf(schema);
+	} catch {
+		return {};
+	}
+}
+
 /** @throws {TypeError} The schema validates asynchronously, which would change the order of outcomes. */
-export function validated(
+function validated(
 	schema: Schema,
 	value: unknown,
 ): { readonly value: unknown } | { readonly problem: string } {

@@ -49,6 +49,8 @@ async function start(contracts: readonly Contract[], options = {}): Promise<void
 
 test('a PATCH with a default anywhere in its body is rejected, to serve and to call', async () => {
 	const status = z.string().default('active');
+	const optional = z.string().optional();
+	const filling = optional.transform((value) => value ?? 'active');
 	const inputs = [
 		z.object({ status }).partial(),
 		z.object({ a: z.object({ b: z.array(z.object({ status })) }).optional() }),
@@ -62,6 +64,10 @@ test('a PATCH with a default anywhere in its body is rejected, to serve and to c
 		z.object({ a: z.string().prefault('') }),
 		z.object({ a: z.string().catch('') }),
 		z.object({ a: z.preprocess((value) => value, z.object({ status })) }),
+		z.object({ a: filling }),
+		z.object({ id: z.int(), a: z.array(z.object({ id: z.int(), b: filling })) }),
+		z.object({ a: z.preprocess((value) => value ?? 'active', z.string()) }),
+		z.object({ a: optional.transform(async (value) => value ?? 'active') }),
 		z.union([z.strictObject({ a: z.int() }), z.strictObject({ status })]),
 		z.object({ a: z.int() }).and(z.object({ status })),
 	];
@@ -77,6 +83,22 @@ test('a PATCH with a default anywhere in its body is rejected, to serve and to c
 		}),
 		withCommand('put', { input: z.object({ status }), http: 'PUT /a' }),
 	]);
+});
+
+test('a PATCH may convert its fields, and an absent one stays absent', async () => {
+	const input = z.object({
+		a: z
+			.string()
+			.optional()
+			.transform((value) => value?.trim()),
+		b: z.preprocess((value) => value ?? 'active', z.string()).optional(),
+		c: z.preprocess((value) => (value as string).trim(), z.string()),
+	});
+	const calls: unknown[] = [];
+	const Edit = withCommand('edit', { input, http: 'PATCH /a' });
+	await using opened = await openApp(app('test', [recording(Edit, calls)]));
+	await opened.send('PATCH /v1/a', { c: ' sent ' });
+	assert.deepEqual(calls, [['edit', { c: 'sent' }]]);
 });
 
 const Net = z.object({ net: z.int() });

@@ -111,7 +111,7 @@ function* bodyProblems({ input }: Operation, http: HttpOperation): Iterable<stri
 	const { method, mediaType, bracketFields = [], acceptsForms } = http;
 	for (const field of method === 'PATCH' && input ? filledFields(input) : []) {
 		if (!placeOf(http, field).endsWith('body')) continue;
-		yield `its field '${field}' has a default, or a part of it has, so a PATCH would overwrite what its caller did not send. Remove the default from this input: \`partial()\` and \`optional()\` keep it`;
+		yield `its field '${field}' has a default, or a part of it has, so a PATCH would overwrite what its caller did not send. Remove the default from this input: \`partial()\` and \`optional()\` keep it. If a conversion fills the field, put \`optional()\` after the conversion`;
 	}
 	if (mediaType !== undefined && !/^application\/[\w.-]+\+json$/.test(mediaType)) {
 		yield `its mediaType is '${mediaType}', but must be a kind of JSON such as application/merge-patch+json`;

@@ -1,6 +1,17 @@
 /** The public description of zod 4 schemas; the platform does not depend on zod. */
 export interface ZodSchema {
-	readonly _zod?: { readonly def?: ZodDefinition; readonly parent?: ZodSchema };
+	readonly _zod?: {
+		readonly def?: ZodDefinition;
+		readonly parent?: ZodSchema;
+		readonly constr?: new (
+			definition: ZodDefinition,
+		) => {
+			safeParse(
+				value: unknown,
+				options: { readonly jitless: boolean },
+			): { readonly data?: Readonly<Record<string, unknown>> };
+		};
+	};
 }
 
 interface ZodDefinition {

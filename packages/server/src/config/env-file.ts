@@ -8,12 +8,22 @@ import { UsageError } from '../usage-error.ts';
 /** The number of variables that a message names. */
 const VARIABLES_NAMED = 5;
 
+const SPACE = /[^\S\n]*/.source;
+const ASSIGNMENT = new RegExp(
+	`^${SPACE}(?:export[ \\t]+)?([\\p{L}\\p{N}_.-]+)${SPACE}=${SPACE}`,
+	'u',
+);
+/** Only a value in quotes may have several lines. */
+const VALUE = /"[^"]*"|'[^']*'|`[^`]*`|[^\s"'`#][^\n#]*|/.source;
+/** An assignment or nothing, and a comment or nothing, up to the end of a line. */
+const ENTRY = new RegExp(`(?:${ASSIGNMENT.source}(${VALUE})|^)${SPACE}(?:#[^\\n]*)?\\n`, 'u');
+
 /**
  * Adds the variables of files to the environment. A later file overrides an earlier one, and none overrides the
  * environment.
  *
  * @returns The names of the added variables.
- * @throws {UsageError} A file cannot be read. Nothing was added.
+ * @throws {UsageError} A file cannot be read, or has a malformed line. Nothing was added.
  */
 export async function loadEnvFiles(paths: readonly string[]): Promise<readonly string[]> {
 	const variables: NodeJS.Dict<string> = Object.assign(
@@ -52,11 +62,32 @@ export function listOfVariables(names: readonly string[]): string {
 async function variablesIn(path: string): Promise<NodeJS.Dict<string>> {
 	const { readTextFile } = await import('flotilla/engine');
 	try {
-		return parseEnv(readTextFile(path));
+		return parseVariables(readTextFile(path), path);
 	} catch (error) {
 		const { message, syscall } = error as NodeJS.ErrnoException;
 		throw new UsageError(syscall ? `${shownPath(path)} cannot be read: ${message}` : message);
 	}
+}
+
+/** Node's parser skips a line that it does not understand, so it gets only one checked assignment at a time. */
+function parseVariables(saved: string, path: string): NodeJS.Dict<string> {
+	const text = `${saved.replaceAll(/\r\n?/g, '\n')}\n`;
+	const variables: NodeJS.Dict<string> = {};
+	for (let at = 0; at < text.length; ) {
+		const rest = text.slice(at);
+		const [entry, name, value] = ENTRY.exec(rest) ?? [];
+		if (entry === undefined) {
+			const line = text.slice(0, at).split('\n').length;
+			const problem = ASSIGNMENT.test(rest)
+				? 'its quote is not closed, or text follows the closing quote'
+				: 'it is neither NAME=value nor a comment';
+			// The line may contain a secret.
+			throw new UsageError(`Line ${line} of ${shownPath(path)} is invalid: ${problem}.`);
+		}
+		if (name !== undefined) variables[name] = parseEnv(`value=${value}\n`).value ?? '';
+		at += entry.length;
+	}
+	return variables;
 }
 
 function isUnset(name: string): boolean {

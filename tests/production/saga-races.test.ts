@@ -99,6 +99,20 @@ test('a loser inside an async function comes after the wait that has replaced it
 	assert.equal(await saga.result(), 'CARD');
 });
 
+test('losers inside `Promise.all` come after the wait that has replaced them', async () => {
+	await using replay = new Replay();
+	const saga = await begin(replay, {
+		async main(s) {
+			const both = Promise.all([paid(s), s.wait('packed', z.null())]);
+			await Promise.race([both, s.sleep('patience', 100)]);
+			return paid(s);
+		},
+	});
+	await saga.reached('wait paid#2');
+	await saga.signal('paid', 'card');
+	assert.equal(await saga.result(), 'card');
+});
+
 const concurrent: Readonly<Record<string, Code>> = {
 	'begin together': (s) => Promise.all([paid(s), paid(s)]),
 	'are in parallel branches': (s) =>

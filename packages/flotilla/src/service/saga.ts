@@ -49,7 +49,8 @@ export interface Saga<C, N extends Needs, U = never> {
 	 * Waits until a transaction of this service calls `t.signal(id, name, data)`. Resolves with `undefined` on timeout.
 	 *
 	 * Signals with the same name are queued, and each wait takes the next. It skips one that does not match the schema, and if no
-	 * other comes, the saga fails instead of timing out. A wait that has lost a `Promise.race` takes none, unless the code awaits it again.
+	 * other comes, the saga fails instead of timing out. A wait that has lost a `Promise.race` takes none, unless the code awaits it again,
+	 * or an `async` function or another combinator stands between the two.
 	 */
 	wait<S extends Schema>(
 		name: string,

@@ -12,7 +12,7 @@ export interface Receiver {
  * Decides which of the waits of an attempt gets a signal: the oldest one that the code still awaits. It is derived from the
  * run of the code alone, so the journal has no trace of it.
  *
- * An async function around a wait hides that it has lost a race. So a wait also comes last once the code has gone on
+ * An async function or `Promise.all` around a wait hides that it has lost a race. So a wait also comes last once the code has gone on
  * without it, and has begun another one for its signal.
  */
 export class SignalOrder {

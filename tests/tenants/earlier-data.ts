@@ -2,7 +2,8 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { type TestOptions, test } from 'node:test';
-import { AggregatesAdmin, adminClient, SagasAdmin } from 'flotilla/admin';
+import { setTimeout } from 'node:timers/promises';
+import { AggregatesAdmin, adminClient, SagasAdmin, WorkAdmin } from 'flotilla/admin';
 import { type Engine, newPlace } from '../storage/released/frozen-data.ts';
 import { thaw } from '../storage/released/reopen.ts';
 import { damageIn } from './rules.ts';
@@ -55,13 +56,39 @@ export function reopenWithTenants(kind: Engine, options: TestOptions = {}): void
 			assert.equal(all.filter((text) => text === 'acme: opened a').length, 1);
 		});
 
-		await t.test('a saga without a tenant, and an early signal, stay within reach', async () => {
+		await t.test('a saga without a tenant stays within reach', async () => {
 			assert.equal(await acme.pay({ id: 'of-nobody', text: 'paid' }), 'queued');
 			assert.equal(await guest.outcome({ id: 'of-nobody' }), 'of-nobody paid of-nobody-parcel n');
-			await acme.open({ id: 'early', text: 'e' });
-			assert.equal(await acme.outcome({ id: 'early' }), 'early prepaid early-parcel e');
-			assert.equal(await globex.status({ id: 'early' }), 'none');
 		});
+
+		await t.test(
+			'an early signal reaches none of several tenants, and their sagas say so',
+			async () => {
+				const id = 'early';
+				await assert.rejects(guest.open({ id, text: 'n' }), tenantRequired);
+				for (const [client, text] of [
+					[globex, 'g'],
+					[acme, 'a'],
+				] as const) {
+					assert.equal(await client.open({ id, text }), true);
+					assert.equal(await client.status({ id }), 'failed');
+				}
+				const work = adminClient(WorkAdmin, fleet);
+				const { items } = await work.list({ kind: 'saga', state: 'failed' });
+				assert.equal(items.filter(({ error }) => /send them again/.test(error)).length, 2);
+				await acme.pay({ id, text: 'resent' });
+				await work.retry({ kind: 'saga', id: 'early@tenant=acme' }, { service: 'office' });
+				assert.equal(await acme.outcome({ id }), 'early resent early-parcel a');
+				await guest.open({ id, text: 'n', allTenants: true });
+				const hasTaken = async (): Promise<boolean> => {
+					const { items } = await adminClient(SagasAdmin, fleet).show({ id });
+					return JSON.stringify(items).includes('prepaid');
+				};
+				while (!(await hasTaken())) await setTimeout(20);
+				assert.equal(await acme.outcome({ id }), 'early resent early-parcel a');
+				assert.equal(await globex.status({ id }), 'failed');
+			},
+		);
 
 		await t.test('aggregates continue, and their hash chain holds', async () => {
 			const id = 'of-acme';

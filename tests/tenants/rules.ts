@@ -284,12 +284,12 @@ const shared: Checks = {
 };
 
 /** Verifies the hash chain of the office. */
-export async function damageIn(fleet: Fleet): Promise<readonly string[]> {
+export async function damageIn(fleet: Fleet, service = 'office'): Promise<readonly string[]> {
 	const aggregates = adminClient(AggregatesAdmin, fleet);
 	const findings: string[] = [];
 	for (let from: Parameters<typeof aggregates.verify>[0]['from']; !from?.isDone; ) {
-		const { items } = await aggregates.verify({ from }, { service: 'office' });
-		const { service: _, ...step } = items[0] ?? assert.fail('The office has no aggregates.');
+		const { items } = await aggregates.verify({ from }, { service });
+		const { service: _, ...step } = items[0] ?? assert.fail(`'${service}' has no aggregates.`);
 		from = step;
 		findings.push(...from.findings);
 	}

@@ -17,7 +17,21 @@ export interface IdKind {
 	readonly table: Sql;
 	/** The primary key of the table. */
 	readonly column: Sql;
+	/** The condition for a row that holds data for a thing that nobody has created yet. */
+	readonly isUnclaimed?: Sql;
 }
+
+/** Where an owner finds a thing, or stores it. */
+export interface ResolvedId {
+	readonly id: string;
+	/** `undefined` for a thing that is open to all. */
+	readonly tenant: string | undefined;
+	/** Whether an earlier release has kept data under the given id that may be this tenant's, or another's. */
+	readonly isContested?: true;
+}
+
+/** Listed for data that was kept for a thing before it existed, and whose tenant is not known. No tenant reaches it. */
+const unknownTenant = '';
 
 /** Announce the first use by a tenant, and an import of earlier ids, to the other processes of a database. */
 const [tenantsMessage, earlierMessage] = ['tenants', 'earlier ids'];
@@ -53,17 +67,14 @@ export class TenantIds {
 	/**
 	 * Returns the id under which an owner finds a thing, or stores it.
 	 *
-	 * @returns `tenant` is `undefined` for a thing that is open to all.
 	 * @throws {FlotillaError} `FLOTILLA_TENANT_REQUIRED`: code without a tenant has no such thing, but a tenant has.
 	 */
-	async resolve(
-		session: SqlSession,
-		owner: Owner,
-		id: string,
-	): Promise<{ readonly id: string; readonly tenant: string | undefined }> {
+	async resolve(session: SqlSession, owner: Owner, id: string): Promise<ResolvedId> {
 		const { tenant } = owner;
 		if (tenant !== undefined) {
 			const earlier = await this.earlier(session, id);
+			if (earlier?.tenant === unknownTenant && (await this.#isUnclaimed(session, id)))
+				return { id: this.fresh(tenant, id), tenant, isContested: true };
 			if (earlier !== undefined && (earlier.tenant ?? tenant) === tenant) return { id, ...earlier };
 		} else if (isUnstated(owner)) {
 			this.#mayHaveTenants ??= (await this.hasTenants(session)) || this.#mayHaveTenants === true;
@@ -76,7 +87,7 @@ export class TenantIds {
 	async hasTenants(session: SqlSession): Promise<boolean> {
 		const { name, table, column } = this.#kind;
 		const { rows } = await session.query(sql`
-			select 1 as found where exists (select 1 from flotilla_earlier_ids where kind = ${name} and tenant is not null)
+			select 1 as found where exists (select 1 from flotilla_earlier_ids where kind = ${name} and tenant is not null and tenant <> '')
 				or exists (select 1 from ${table}
 					where replace(${column}, '@tenant=', '') <> ${column} and substr(${column}, length(${column}) - 7) <> '@tenant=')`);
 		return rows.length > 0;
@@ -107,11 +118,23 @@ export class TenantIds {
 			on conflict (kind, id) do update set tenant = null where flotilla_earlier_ids.tenant <> excluded.tenant`);
 	}
 
+	async #isUnclaimed(session: SqlSession, id: string): Promise<boolean> {
+		const { rows } = await session.query(sql`select 1 as found where ${this.#hasUnclaimed(id)}`);
+		return rows.length > 0;
+	}
+
+	#hasUnclaimed(id: string): Sql {
+		const { table, column, isUnclaimed } = this.#kind;
+		if (isUnclaimed === undefined) return sql`1 = 0`;
+		return sql`exists (select 1 from ${table} where ${column} = ${id} and ${isUnclaimed})`;
+	}
+
 	async #rejectMiss(session: SqlSession, id: string): Promise<void> {
 		const { name, table, column } = this.#kind;
 		const { rows } = await session.query(sql`
 			select 1 as found
-			where exists (select 1 from flotilla_earlier_ids where kind = ${name} and id = ${id} and tenant is not null)
+			where exists (select 1 from flotilla_earlier_ids where kind = ${name} and id = ${id}
+					and (tenant <> '' or ${this.#hasUnclaimed(id)}))
 				or exists (select 1 from ${table} where ${isOfAnyTenant(column, id)})
 				and not exists (select 1 from ${table} where ${column} = ${storedId(undefined, id)})`);
 		if (rows.length > 0) throw tenantRequired(`A tenant has the ${name} '${id}'`);

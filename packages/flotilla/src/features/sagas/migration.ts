@@ -148,8 +148,15 @@ const tenantIds: Migration = {
 	sql: { sqlite: listingSagas('sqlite'), postgres: listingSagas('postgres') },
 };
 
+/** A signal that has come before its saga names no tenant. It is that of the only tenant that the service has recorded, or else of an unknown one. */
 function listingSagas(dialect: Dialect): string {
-	return `insert into flotilla_earlier_ids select 'saga', id, ${tenantInSql(dialect, 'context')} from flotilla_sagas;`;
+	const tenant = tenantInSql(dialect, 'context');
+	return `
+insert into flotilla_earlier_ids select 'saga', id, ${tenant} from flotilla_sagas;
+update flotilla_earlier_ids set tenant = (
+	select case when min(tenant) = max(tenant) then min(tenant) else '' end
+	from (select ${tenant} as tenant from flotilla_sagas union all select ${tenant} from flotilla_log) as recorded)
+where kind = 'saga' and id in (select id from flotilla_sagas where state = 'expected');`;
 }
 
 /** Shows whether any tenant has a saga: see `TenantIds`. */

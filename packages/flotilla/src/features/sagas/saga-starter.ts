@@ -1,3 +1,4 @@
+import { reportFailure } from '../../admin/failed-work.ts';
 import type { CallContext } from '../../call/call-context.ts';
 import { digestOf } from '../../call/input-digest.ts';
 import type { Context } from '../../context/context.ts';
@@ -17,11 +18,12 @@ import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { Database, SqlSession } from '../../host/database.ts';
 import type { Host } from '../../host/host.ts';
 import type { Limits } from '../../limits.ts';
+import type { Telemetry } from '../../telemetry/telemetry.ts';
 import type { CommandRunner } from '../../work/command.ts';
 import type { NextInput } from './saga.ts';
 import type { SagaCommand } from './saga-calls.ts';
 import type { SagaCount } from './saga-count.ts';
-import { claimEarlierId } from './saga-ids.ts';
+import { claimEarlierId, contestedSignals, failContested } from './saga-ids.ts';
 import { insertSaga } from './saga-insert.ts';
 import type { SagaOwners } from './saga-owners.ts';
 import type { SagaRecorder } from './saga-recorder.ts';
@@ -45,6 +47,7 @@ export interface SagaStarterParts {
 	/** Called when a new saga must be taken from the database. */
 	readonly released: () => void;
 	readonly host: Host;
+	readonly telemetry: Telemetry;
 	readonly limits: Limits;
 }
 
@@ -70,6 +73,8 @@ export class SagaStarter {
 	readonly #uncommitted = new Map<string, number>();
 	/** By address of the command. */
 	readonly #cautious = new Map<string, number>();
+	/** The new sagas that have failed at their start. */
+	readonly #contested = new WeakSet<OwnedSaga>();
 
 	constructor(parts: SagaStarterParts) {
 		this.#parts = parts;
@@ -99,7 +104,9 @@ export class SagaStarter {
 			throw new FlotillaError('FLOTILLA_INPUT_INVALID', message, { details });
 		}
 		const whose = { tenant: call.principal?.tenant, isStated: true };
-		const { id } = await ids.resolve(separateReads(database), whose, commandId);
+		const found = await ids.resolve(separateReads(database), whose, commandId);
+		// The id of a command derives from its caller, so no other tenant has it.
+		const id = found.isContested ? commandId : found.id;
 		await owners?.enter();
 		const { inputDigest, ...forms } = this.#parts.callers.formsOf(call);
 		const stored = this.#asSent(call, inputDigest) ?? {
@@ -113,6 +120,7 @@ export class SagaStarter {
 		let isNew = false;
 		try {
 			await this.#parts.callers.delegate(call, async (t) => {
+				if (found.isContested) await claimEarlierId(t, id, found.tenant);
 				isNew = await insertSaga(t, saga, { now: recorder.now, isExpectedNew: true });
 				if (isNew) return;
 				// The record of an earlier call has expired. Its saga may have ended, or still run.
@@ -145,13 +153,16 @@ export class SagaStarter {
 		// Parents that fill the limit end only when their children have.
 		if (wanted.parent === undefined) this.checkRoom(`${address} did not begin`);
 		const found = id === undefined ? undefined : await ids.resolve(session, whose, id);
-		const saga = this.#sagaOf(context, { ...wanted, id: found?.id });
+		const made = this.#sagaOf(context, { ...wanted, id: found?.id });
+		const saga = found?.isContested ? { ...made, owner: '' } : made;
 		const cautious = this.#cautious.get(address) ?? 0;
-		const options = { now: recorder.now, isExpectedNew: cautious === 0 };
+		const options = { now: recorder.now, isExpectedNew: cautious === 0 && !found?.isContested };
 		const isNew = await insertSaga({ run: runTag(session) }, saga, options);
 		this.#cautious.set(address, isNew ? Math.max(0, cautious - 1) : cautiousStarts);
-		if (isNew && whose.tenant !== undefined && saga.id === id)
-			await claimEarlierId(session, id, whose.tenant);
+		if (isNew && found?.isContested) {
+			await failContested(session, saga.id);
+			this.#contested.add(saga);
+		}
 		if (!isNew) await checkSameCommand(session, saga);
 		else if (saga.owner !== '') {
 			this.#forgetOverdue();
@@ -163,6 +174,17 @@ export class SagaStarter {
 
 	/** Runs a saga that `insert` has made. @param wasPrepared Whether other transactions may have changed it since. */
 	committed(saga: OwnedSaga, wasPrepared: boolean): void {
+		if (this.#contested.has(saga)) {
+			const { telemetry, database } = this.#parts;
+			reportFailure(telemetry, database.name, {
+				kind: 'saga',
+				id: saga.id,
+				name: saga.operation,
+				state: 'failed',
+				attempts: 0,
+				error: contestedSignals,
+			});
+		}
 		const isAwaited = this.#uncommitted.delete(saga.id);
 		if (isAwaited && !wasPrepared) this.#parts.runner.run({ saga, entries: [] });
 		else this.#parts.released();

@@ -1,12 +1,14 @@
-// Opens the data that `freeze.ts` has left, whose keys and ids derive from version 2 of a contract.
+// Opens the data that `freeze.ts` and `freeze-ledger.ts` have left, whose keys and ids derive from version 2 of a contract.
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestOptions, test } from 'node:test';
+import { setTimeout } from 'node:timers/promises';
 import type { Engine } from '../storage/released/frozen-data.ts';
 import { thaw } from '../storage/released/reopen.ts';
 import { runAt } from '../tenants/testing-tenants.ts';
 import { expectEffects, principalOf } from './testing-effects.ts';
+import { ledger, ledgerFor } from './testing-ledger.ts';
 import { effectsOfPayment, InCents, till } from './till.ts';
 
 const version = '29348c29';
@@ -38,4 +40,34 @@ export function reopenInVersion2(kind: Engine, options: TestOptions = {}): void 
 			]);
 		},
 	);
+
+	test(`the ledger that ${version} has left in version 2 opens`, options, async (t) => {
+		await using opened = new AsyncDisposableStack();
+		const archive = join(import.meta.dirname, `${version}-ledger-${kind}.tar.gz`);
+		const place = await thaw(t, opened, { version, kind, archive });
+
+		await t.test('its projection keeps its tables, in version 3 and back', async () => {
+			const applied: string[] = [];
+			let booked = 1;
+			for (const major of [2, 3, 2]) {
+				await using fleet = await runAt(place, ledger(major, applied));
+				await ledgerFor(fleet, 'acme').book({ id: `in ${major}` });
+				const count = ++booked;
+				while ((await ledgerFor(fleet, 'acme').entries()).length < count) await setTimeout(20);
+			}
+			assert.deepEqual(applied, ['in 2', 'in 3', 'in 2']);
+		});
+
+		await t.test(
+			'the early signal of a webhook reaches its only tenant, and no later one',
+			async () => {
+				await using fleet = await runAt(place, ledger(2));
+				const [acme, globex, id] = [ledgerFor(fleet, 'acme'), ledgerFor(fleet, 'globex'), 'early'];
+				for (const client of [globex, acme]) await client.open({ id });
+				assert.equal(await acme.outcome({ id }), 'a webhook');
+				await globex.pay({ id, by: 'globex' });
+				assert.equal(await globex.outcome({ id }), 'globex');
+			},
+		);
+	});
 }

@@ -10,8 +10,7 @@ import type { SqlSession } from '../../host/database.ts';
 import { formatLimits } from '../../host/format-limits.ts';
 import type { Limits } from '../../limits.ts';
 import type { AnyAggregate } from '../../service/service.ts';
-import type { EmittedEvent } from '../events/emission.ts';
-import type { StreamEvent } from '../events/log.ts';
+import type { EmittedEvent, StreamEvent } from '../events/log.ts';
 import { type LogAccess, type LogWriter, logOf } from '../events/log-writer.ts';
 import type {
 	Aggregate,
@@ -79,11 +78,12 @@ export class Repository implements Omit<Aggregate<unknown, AggregateEvents>, key
 			if (expect !== undefined) rejectStale(context, { id, version: head.version }, expect);
 			let replay = await this.#load(log.access, head);
 			const emitted = decidedEvents(model, decide(replay.state(), head.version)).map(
-				({ type, data }) => ({
-					type,
-					event: log.emission.make(type, data, { key: id, tenant }),
-					tenant: owner.tenant,
-				}),
+				({ type, data }) =>
+					log.emission.inStoredForm({
+						type,
+						event: log.emission.make(type, data, { key: id, tenant }),
+						tenant: owner.tenant,
+					}),
 			);
 			const events = await linked(log, head, emitted, originOf(origin, context.cause));
 			await replay.apply(events);

@@ -13,7 +13,7 @@ import type { RandomSource } from '../../host/random.ts';
 import type { Limits } from '../../limits.ts';
 import { boundMembers } from '../../work/bound-members.ts';
 import { CheckedData, checkedData, type WithCheckedData } from './checked-data.ts';
-import type { LogEvent } from './log.ts';
+import type { EmittedEvent, LogEvent } from './log.ts';
 import { type Emitting, inOldestExactForm } from './major-versions.ts';
 
 export interface EmissionParts {
@@ -25,14 +25,6 @@ export interface EmissionParts {
 	readonly clock: Clock;
 	readonly random: RandomSource;
 	readonly limits: Limits;
-}
-
-/** A validated event. Its data still has the personal fields. */
-export interface EmittedEvent {
-	readonly type: LoggedType;
-	readonly event: LogEvent;
-	/** The tenant of its person. */
-	readonly tenant: string | undefined;
 }
 
 /** The key of an event whose type names none, and the tenant of its key. */
@@ -89,12 +81,12 @@ export class Emission {
 		const tenant = type.allTenants ? undefined : this.#parts.context.principal?.tenant;
 		const event = this.make(type, data, { key: '', tenant });
 		if (type.reach !== 'durable') this.broadcasts.push(event);
-		else
-			this.#events.push({
-				type,
-				event: inOldestExactForm(event, type, this.#parts.service),
-				tenant,
-			});
+		else this.#events.push(this.inStoredForm({ type, event, tenant }));
+	}
+
+	/** See `inOldestExactForm`. */
+	inStoredForm(emitted: EmittedEvent): EmittedEvent {
+		return inOldestExactForm(emitted, this.#parts.service);
 	}
 
 	/** Validates and counts an event, without collecting it. */

@@ -1,4 +1,5 @@
 import { lastingAddress } from '../../context/identity.ts';
+import type { LoggedType } from '../../contract/compile-events.ts';
 import { singleStatement } from '../../database/single-statement.ts';
 import { list, type Sql, sql } from '../../database/sql.ts';
 import type { SqlRow, SqlSession, Transactions } from '../../host/database.ts';
@@ -24,6 +25,14 @@ export interface LogEvent {
 	readonly person?: string;
 	/** The personal fields, encrypted. `data` lacks them: see `revealPersonal`. */
 	readonly personal?: string;
+}
+
+/** A validated event. Its data still has the personal fields. */
+export interface EmittedEvent {
+	readonly type: LoggedType;
+	readonly event: LogEvent;
+	/** The tenant of its person. */
+	readonly tenant: string | undefined;
 }
 
 /** An event of an aggregate. The log keeps it forever. */

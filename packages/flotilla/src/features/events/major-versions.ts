@@ -10,7 +10,8 @@ import { schemaVersionOf, upcast } from '../../contract/upcast.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { limitTable } from '../../limits.ts';
 import type { Service } from '../../service/service.ts';
-import { type EventForm, eventName, type LogEvent } from './log.ts';
+import { type EmittedEvent, type EventForm, eventName, type LogEvent } from './log.ts';
+import { splitPersonal } from './personal-fields.ts';
 import type { Subscriber } from './reader-queue.ts';
 import { readData } from './stored-data.ts';
 
@@ -60,46 +61,55 @@ export async function inVersion<Event extends LogEvent>(
  * rollback. That requires the upcasters to give back exactly what was emitted; otherwise the event stays as it is.
  */
 export function inOldestExactForm(
-	event: LogEvent,
-	type: EventType,
-	{ olderVersions = [] }: Emitting,
-): LogEvent {
-	if (type.personal) return event;
+	emitted: EmittedEvent,
+	{ contract: current, olderVersions = [] }: Emitting,
+): EmittedEvent {
+	const { event, tenant } = emitted;
+	const type = current.events.get(emitted.type.name);
+	// A private event of an aggregate has no older version.
+	if (type === undefined || olderVersions.length === 0) return emitted;
 	for (const { contract, conversions } of olderVersions.toSorted(
 		(a, b) => a.contract.version - b.contract.version,
 	)) {
 		const [older, convert] = [contract.events.get(type.name), conversions[type.name]?.data];
-		const data =
-			older && convert && !older.personal
-				? losslessly(event.data, { type, older, convert })
-				: undefined;
-		if (older === undefined || data === undefined) continue;
+		if (older === undefined || convert === undefined) continue;
+		const conversion = { type, older, convert };
+		const data = losslessly(event.data, conversion);
+		if (data === undefined || !erasesAlike(event.data, data, conversion)) continue;
 		const { id, orderingKey, context, emittedAtMs } = event;
-		return {
-			id,
-			orderingKey,
-			context,
-			emittedAtMs,
-			event: older.address,
-			data,
-			schemaVersion: schemaVersionOf(older),
-		};
+		const form = { event: older.address, data, schemaVersion: schemaVersionOf(older) };
+		return { type: older, event: { id, orderingKey, context, emittedAtMs, ...form }, tenant };
 	}
-	return event;
+	return emitted;
 }
 
-function losslessly(
-	json: string,
-	{
-		type,
-		older,
-		convert,
-	}: {
-		readonly type: EventType;
-		readonly older: EventType;
-		readonly convert: (data: never) => unknown;
-	},
-): string | undefined {
+/** An event in the current version and in an older one, and the way from the first to the second. */
+interface Conversion {
+	readonly type: EventType;
+	readonly older: EventType;
+	readonly convert: (data: never) => unknown;
+}
+
+/** Whether both forms name the same person, and an erasure leaves the same of both. A conversion may move personal data to another field. */
+function erasesAlike(json: string, olderJson: string, conversion: Conversion): boolean {
+	const { type, older } = conversion;
+	if (![type, older].some(({ personal, erases }) => personal || erases)) return true;
+	const [data, olderData] = [JSON.parse(json), JSON.parse(olderJson)];
+	if (type.allTenants !== older.allTenants || !type.erases !== !older.erases) return false;
+	if (type.erases && data[type.key] !== olderData[older.key]) return false;
+	if (type.personal === undefined || older.personal === undefined)
+		return type.personal === older.personal;
+	const own = splitPersonal(data, type.personal);
+	const converted = splitPersonal(olderData, older.personal);
+	const rest = losslessly(JSON.stringify(own.rest), conversion);
+	return (
+		own.person === converted.person &&
+		rest !== undefined &&
+		sameJson(JSON.parse(rest), converted.rest)
+	);
+}
+
+function losslessly(json: string, { type, older, convert }: Conversion): string | undefined {
 	const current = checkNow(type.data, JSON.parse(json));
 	if (current.issues !== undefined) return undefined;
 	try {

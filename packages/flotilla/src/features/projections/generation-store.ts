@@ -15,7 +15,7 @@ import {
 } from './generations.ts';
 import { throwInvalidProjection } from './invalid-projection.ts';
 import { projectionLimits } from './limits.ts';
-import { structureOf } from './stored-definition.ts';
+import { structureOf, withLastingAddresses } from './stored-definition.ts';
 import { type GenerationId, storedName } from './table-names.ts';
 
 /** The generations of the projections in the database of one service. */
@@ -36,8 +36,9 @@ export class GenerationStore {
 	async open(projections: readonly Projection[]): Promise<void> {
 		// Usually nothing is missing, and nothing should be locked.
 		const known = await this.list();
-		if (withoutTables(projections, known).length > 0) {
+		if (known.some(hasVersionedAddresses) || withoutTables(projections, known).length > 0) {
 			await this.database.exclusive(async (session) => {
+				await this.#respell(session);
 				const missing = withoutTables(projections, await this.list(session));
 				for (const projection of missing) await this.#create(session, projection);
 			});
@@ -166,6 +167,16 @@ export class GenerationStore {
 		return sharedNow(this.database, this.#clock);
 	}
 
+	/** This is no migration, because a service may drop its projections only while all their migrations are additions. */
+	async #respell(session: SqlSession): Promise<void> {
+		for (const generation of (await this.list(session)).filter(hasVersionedAddresses)) {
+			const definition = withLastingAddresses(generation.definition);
+			await session.query(
+				sql`update flotilla_views set definition = ${definition} where ${rowOf(generation)}`,
+			);
+		}
+	}
+
 	async #disposable(session: SqlSession, running: readonly Projection[]): Promise<Generation[]> {
 		const { rows } = await session.query(sql`
 			select name, number from flotilla_views where used_at_ms <= ${this.#now} - ${projectionLimits.unusedTablesRetentionMs}
@@ -232,6 +243,10 @@ function withoutTables(
 			);
 		return maintained(all, projection).length === 0;
 	});
+}
+
+function hasVersionedAddresses({ definition }: Generation): boolean {
+	return withLastingAddresses(definition) !== definition;
 }
 
 function isUnmoved(generation: Generation): Sql {

@@ -1,14 +1,15 @@
+import { lastingAddress } from '../../context/identity.ts';
 import { schemaVersionOf } from '../../contract/upcast.ts';
 import type { Projection, ProjectionHandler } from './definition.ts';
 
 interface StoredDefinition {
-	/** The addresses of its events. */
+	/** The lasting addresses of its events. */
 	readonly events: readonly string[];
 	/** Their schema versions; absent if all are 1. */
 	readonly versions?: readonly number[];
 }
 
-/** The tables of a projection, and its events with their schema versions, as JSON. Order and white space do not count. */
+/** The tables of a projection, and its events with their schema versions, as JSON. Order, white space and major versions do not count. */
 export function definitionOf({
 	layout,
 	handlers,
@@ -23,9 +24,18 @@ export function definitionOf({
 	);
 	return JSON.stringify({
 		tables: Object.fromEntries(tables.sort()),
-		events,
+		events: events.map(lastingAddress),
 		...(versions.some((version) => version > 1) && { versions }),
 	});
+}
+
+/** A stored definition as `definitionOf` spells it. Earlier releases kept the major versions in its addresses. */
+export function withLastingAddresses(definition: string): string {
+	const stored: StoredDefinition = JSON.parse(definition);
+	const events = stored.events.map(lastingAddress);
+	return events.join() === stored.events.join()
+		? definition
+		: JSON.stringify({ ...stored, events });
 }
 
 /** The part of a definition that must not change within a version. */
@@ -44,8 +54,7 @@ export function haveSameUpcasters(left: string, right: string): boolean {
 	return [...schemaVersionsOf(left)].every(([event, own]) => (others.get(event) ?? own) === own);
 }
 
-/** By the address of the event without its major version. */
 function schemaVersionsOf(definition: string): ReadonlyMap<string, number> {
 	const { events, versions }: StoredDefinition = JSON.parse(definition);
-	return new Map(events.map((event, at) => [event.replace(/@\d+/, ''), versions?.[at] ?? 1]));
+	return new Map(events.map((event, at) => [event, versions?.[at] ?? 1]));
 }

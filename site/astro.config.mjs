@@ -22,6 +22,7 @@ export default defineConfig({
 			social: repository ? [{ icon: 'github', label: 'Repository', href: repository }] : [],
 			customCss: ['./src/site.css'],
 			sidebar,
+			expressiveCode: { defaultProps: { wrap: true } },
 			plugins: [
 				// The guides name addresses of the reader's machine.
 				checkLinks({ errorOnLocalLinks: false }),

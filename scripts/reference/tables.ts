@@ -76,6 +76,7 @@ export const TABLES: Readonly<Record<string, (...words: string[]) => string | Pr
 		),
 	errors: () =>
 		Object.entries(errorTable)
+			.sort(([left], [right]) => (left < right ? -1 : 1))
 			.map(([code, { when, effect, status, remedy }]) =>
 				[
 					`## ${code}\n\n${when}\n`,

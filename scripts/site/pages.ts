@@ -1,5 +1,6 @@
 import { type Link, type Page, withTargets } from '../markdown/links.ts';
 import { fileUrlOf } from '../release/repository-url.ts';
+import { forSearch } from './search.ts';
 
 /** The Markdown files that the site shows, as globs. */
 export const SOURCES: readonly string[] = ['*.md', 'docs/**/*.md', 'examples/*/README.md'];
@@ -44,7 +45,7 @@ export function forStarlight(page: Page, site: Site): string {
 		title: title.replaceAll('`', ''),
 		editUrl: site.repository ? `${site.repository}/edit/main/${page.path}` : false,
 	};
-	return `---\n${JSON.stringify(fields)}\n---\n${text.slice(heading.length)}`;
+	return `---\n${JSON.stringify(fields)}\n---\n${forSearch(page.path, text.slice(heading.length))}`;
 }
 
 function destinationOf(link: Link, { base, paths, repository }: Site): string {

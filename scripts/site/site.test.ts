@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { forStarlight, type Site, slugOf } from './pages.ts';
+import { forSearch } from './search.ts';
 import { sidebarOf } from './sidebar.ts';
 
 const site: Site = {
@@ -13,7 +14,7 @@ const site: Site = {
 };
 
 const page = {
-	path: 'docs/how-to/a.md',
+	path: 'docs/explanation/a.md',
 	text: [
 		'# Use `tx`',
 		'[home](../../README.md) [security](../../SECURITY.md#secrets) [API](../reference/api/README.md)',
@@ -27,7 +28,7 @@ const page = {
 test('links lead to the site or the repository, and code stays as it is', () => {
 	assert.deepEqual(forStarlight(page, site).split('\n'), [
 		'---',
-		'{"title":"Use tx","editUrl":"https://example.com/team/flotilla/edit/main/docs/how-to/a.md"}',
+		'{"title":"Use tx","editUrl":"https://example.com/team/flotilla/edit/main/docs/explanation/a.md"}',
 		'---',
 		'[home](/flotilla/) [security](/flotilla/project/security/#secrets) [API](/flotilla/reference/api/)',
 		'[here](#here) ![map](/flotilla/pictures/map.png) [`a.ts`](https://example.com/team/flotilla/blob/main/tests/a.ts)',
@@ -39,6 +40,21 @@ test('links lead to the site or the repository, and code stays as it is', () => 
 
 test('without a repository, a link to a source file is plain text', () => {
 	assert.match(forStarlight(page, { ...site, repository: undefined }), /map\.png\) `a\.ts`\n/);
+});
+
+test('the search weighs a guide above other pages, and the changelog and the API listings below', () => {
+	const weightOf = (path: string) =>
+		Number(/weight="([\d.]+)"/.exec(forSearch(path, 'Text'))?.[1] ?? 1);
+	assert.ok(weightOf('docs/how-to/deploy.md') > weightOf('docs/reference/running.md'));
+	for (const path of ['CHANGELOG.md', 'docs/reference/api/flotilla.md'])
+		assert.ok(weightOf(path) < weightOf('docs/reference/running.md'), path);
+});
+
+test('the search finds an error code from each of its words on', () => {
+	assert.match(
+		forSearch('docs/reference/errors.md', '## FLOTILLA_IDEMPOTENCY_KEY_REUSED\n'),
+		/data-words="IDEMPOTENCY_KEY_REUSED KEY_REUSED REUSED"/,
+	);
 });
 
 test('the navigation has every tutorial, guide, explanation and reference page once', () => {

@@ -23,7 +23,10 @@ async function open(opened: AsyncDisposableStack) {
 	opened.defer(() => database.close());
 	const script = (text: string) => database.exclusive((session) => session.script(text));
 	opened.defer(() => script(`drop schema ${prefix}trips cascade`));
-	await script(`${sagasMigrations.map((one) => one.sql).join('')} ${sagas(1, claims.length)}`);
+	// The last ones list the ids of earlier releases, in tables that this test lacks.
+	const tables = sagasMigrations.filter(({ name }) => !name.includes('of-tenants'));
+	for (const { sql: text } of tables) await script(typeof text === 'string' ? text : text.postgres);
+	await script(sagas(1, claims.length));
 	const step = (name: string, claim: Claim) =>
 		database.transaction((session) => writeStep(session, name, claim), 'read-committed');
 	return { database, proxy, script, step };

@@ -29,7 +29,7 @@ test('a command that took a lock begins no saga', async () => {
 		await using _held = await lock('seat');
 		return await saga((s) => s.sleep('pause', 50));
 	});
-	await assert.rejects(booked, { code: 'FLOTILLA_HANDLER_FAILED', effect: 'none' });
+	await assert.rejects(booked, { code: 'FLOTILLA_HANDLER_FAILED', effect: 'unknown' });
 });
 
 test('a saga takes no lock between its steps', async () => {

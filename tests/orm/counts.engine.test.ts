@@ -35,10 +35,19 @@ type Way = keyof typeof ways;
 
 const input = z.object({ way: z.enum(['sql', 'drizzle', 'kysely']), id: z.string() });
 const Writes = contract('writes', { version: 1, commands: { write: { input } } });
-const migrations = [{ name: '0001-books', sql: tables.postgres }];
-const writes = service(Writes, { migrations, database: { dialect: 'postgres' } }, ({ tx }) => ({
-	commands: { write: ({ way, id }) => tx((t) => ways[way](t, id)) },
-}));
+// Commands that share a commit have one `now()`, by which the test counts commits.
+const writtenIn = 'alter table books add column written_in timestamptz not null default now()';
+const migrations = [
+	{ name: '0001-books', sql: tables.postgres },
+	{ name: '0002-written-in', sql: writtenIn },
+];
+const writes = service(
+	Writes,
+	{ migrations, database: { dialect: 'postgres', sharedNow: true } },
+	({ tx }) => ({
+		commands: { write: ({ way, id }) => tx((t) => ways[way](t, id)) },
+	}),
+);
 
 const COMMANDS = 64;
 
@@ -77,7 +86,7 @@ test('a command with three writes', { skip }, async (t) => {
 			await Promise.all(
 				Array.from({ length: COMMANDS }, (_, at) => write(way, `${way}-crowd-${at}`)),
 			);
-			const commits = `select distinct written_in from books where id like '${way}-crowd-%'`;
+			const commits = `select distinct written_in::text from books where id like '${way}-crowd-%'`;
 			const { rows } = await database.outside.query(commits);
 			t.diagnostic(`${rows.length} commits for ${COMMANDS} commands`);
 			assert.ok(rows.length <= COMMANDS / 2);

@@ -42,8 +42,7 @@ export const tables = {
 	postgres: `
 		create table authors (id text primary key, name text not null, sold int not null default 0, heard int not null default 0);
 		create table books (
-			id text primary key, name text not null, author_id text not null references authors, price numeric(38, 18) not null,
-			written_in text not null default pg_backend_pid() || now()::text);
+			id text primary key, name text not null, author_id text not null references authors, price numeric(38, 18) not null);
 		create table moments (
 			id text primary key, instant timestamptz(3), local timestamp(3), day date, time time(3), zoned timetz(3),
 			instants timestamptz(3)[], locals timestamp(3)[], days date[], created timestamp(3), updated timestamptz(3),

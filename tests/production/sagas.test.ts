@@ -70,8 +70,9 @@ test('a saga whose journal cannot be written retries after delays, and resumes a
 	const failures = () => replay.logged('a saga failed and will be retried');
 	await replay.until(() => failures().length >= 4, 10);
 	const times = failures().map(({ timeMs }) => timeMs);
+	// Half of the delay of a second is random.
 	for (const [index, timeMs] of times.slice(1).entries())
-		assert.ok(timeMs - (times[index] ?? 0) >= 1_000, `${times}`);
+		assert.ok(timeMs - (times[index] ?? 0) >= 500, `${times}`);
 	file.exec('drop trigger broken');
 	await replay.until(() => ended.length > 0, 100);
 	assert.deepEqual(ended, [['charged']]);

@@ -17,6 +17,8 @@ interface Recipe {
 	/** The fence that exports the app, or its one service under that service's name. */
 	readonly file: string;
 	readonly services: readonly string[];
+	/** Its instances then need a transport. */
+	readonly hasCrdts?: true;
 	readonly check: (call: Call) => Promise<void>;
 }
 
@@ -147,6 +149,7 @@ export const recipes: readonly Recipe[] = [
 		page: 'how-to/stay-available',
 		file: 'blog.ts',
 		services: ['blog'],
+		hasCrdts: true,
 		async check(call) {
 			assert.deepEqual(await race(() => call('blog.publish', { title: 'Hi' })), { ok: CALLERS });
 		},
@@ -156,7 +159,7 @@ export const recipes: readonly Recipe[] = [
 /** Runs the code of a recipe's page in one instance for each of the options, and checks its claim. */
 export async function checkRecipe(
 	{ page, file, services, check }: Recipe,
-	instances: readonly Pick<RunOptions, 'databases' | 'limits'>[],
+	instances: readonly Pick<RunOptions, 'databases' | 'limits' | 'transport'>[],
 ): Promise<void> {
 	const exported = await importFence<{ default?: App } & Record<string, Service>>(page, file);
 	const printed =

@@ -18,9 +18,10 @@ const invalid = "await t.signal(id, 'limit', { amount });\n";
 testCases((code) => run(calls, { change: inTx(code), review }), {
 	warning: "cards@1/review drops the signal 'limit'",
 	lines: /^.*\n +sent .*\{ amount \}.*\n +awaited .*s\.wait/,
+	// Without a valid signal after it, the saga fails, which is a finding.
 	bugs: {
-		'a signal with the wrong data': start + invalid,
-		'an early signal with the wrong data': invalid + start,
+		'a signal with the wrong data': start + invalid + valid,
+		'an early signal with the wrong data': invalid + start + valid,
 		'a wrong signal between two valid ones': start + valid + invalid + valid,
 	},
 	idioms: {

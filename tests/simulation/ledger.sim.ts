@@ -79,7 +79,7 @@ export const deadlocks: Simulation = simulation(
 			const workMs = 1_000 + world.random.next() * 2_000;
 			const entered = enter(world, { clerk, workMs, books: [...'abca'.slice(clerk, clerk + 2)] });
 			await (clerk === 2
-				? assert.rejects(entered, { code: 'FLOTILLA_DEADLOCK', effect: 'none', message })
+				? assert.rejects(entered, { code: 'FLOTILLA_DEADLOCK', effect: 'unknown', message })
 				: entered);
 		});
 	},

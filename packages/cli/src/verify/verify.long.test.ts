@@ -189,7 +189,7 @@ describe('flotilla verify', { concurrency: 4 }, () => {
 				'binary.jsonl',
 				Uint8Array.from({ length: 4_096 }, (_, index) => (index * 7) % 256),
 				['--model', 'kv'],
-				/this is not a text file/,
+				/binary\.jsonl is not valid UTF-8/,
 			],
 			[
 				'huge.jsonl',

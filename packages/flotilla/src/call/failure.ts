@@ -153,7 +153,7 @@ function restated(error: FlotillaError, effect: Effect): FlotillaError {
 function withEffect(error: FlotillaError, call: CallContext): FlotillaError {
 	const effect = effectSoFar(call, error);
 	if (effect === error.effect) return error;
-	const message = `${call.operation.address} failed with ${error.code}.`;
+	const message = `${call.operation.address} failed: ${bareMessage(error)}`;
 	return new FlotillaError(error.code, message, { effect, details: error.details, cause: error });
 }
 

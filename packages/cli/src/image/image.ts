@@ -1,5 +1,6 @@
 import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
+import { findPackageJSON } from 'node:module';
 import { join, resolve } from 'node:path';
 import { exitCodes, findProject, printRows, shownPath, UsageError } from '@flotilla/server/cli';
 import { requireStartable } from '../build/require-startable.ts';
@@ -29,7 +30,8 @@ export async function buildImage(path: string | undefined, options: ImageOptions
 			`${shownPath(directory)} has no Dockerfile. Copy it and .dockerignore from a project of \`flotilla new\`.`,
 		);
 	}
-	await requireStartable(path, {});
+	// The Dockerfile installs the packages and runs `flotilla build`, which checks too. This only fails sooner.
+	if (hasPackages(directory)) await requireStartable(path, {});
 	// Docker may be installed while its engine does not run.
 	const builder = BUILDERS.find(
 		(name) =>
@@ -58,4 +60,12 @@ export async function buildImage(path: string | undefined, options: ImageOptions
 		() => `Built ${tag}. Publish it: ${builder} push ${tag}`,
 	);
 	return exitCodes.ok;
+}
+
+function hasPackages(directory: string): boolean {
+	try {
+		return findPackageJSON('flotilla', join(directory, 'package.json')) !== undefined;
+	} catch {
+		return false;
+	}
 }

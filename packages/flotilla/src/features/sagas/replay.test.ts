@@ -125,15 +125,12 @@ class World {
 	/** Lets some time go by, in which a signal may come. */
 	pass(): void {
 		this.clock.advance(3);
-		if (this.#signalled >= 12 || !this.chance(0.1)) return;
+		if (this.#signalled < 12 && this.chance(0.1)) this.signal(this.chance(0.5) ? 'a' : 'b');
+	}
+
+	signal(name: string): void {
 		const number = ++this.#signalled;
-		const atMs = this.clock.wallMs();
-		this.#signals.set(number, {
-			name: this.chance(0.5) ? 'a' : 'b',
-			number,
-			value: `${number}`,
-			atMs,
-		});
+		this.#signals.set(number, { name, number, value: `${number}`, atMs: this.clock.wallMs() });
 	}
 }
 
@@ -205,7 +202,12 @@ test('the code learns the same results in the same order, however often it runs 
 						await follow(plan, s, world, learned);
 						return [...learned];
 					});
-					if (ending?.type === 'failed') throw ending.error;
+					if (ending?.type === 'failed') {
+						// An operator sends another signal to a wait that could read none, and retries.
+						const name = /The wait for '(\w)' is over/.exec(String(ending.error))?.[1];
+						if (name === undefined) throw ending.error;
+						world.signal(name);
+					}
 					if (ending?.type === 'completed') {
 						world.histories.push(ending.result as readonly string[]);
 						return;

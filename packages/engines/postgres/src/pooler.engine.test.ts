@@ -97,11 +97,15 @@ describe('the effect of a transaction whose connection PgBouncer closes', { skip
 	test('is none if the pooler cannot log in to its server', async () => {
 		await using opened = new AsyncDisposableStack();
 		const { pooler, write, notes } = await openBehindPooler(opened, server);
+		// Background work opens further connections after the first write. The pooler rejects at once only those that have logged in.
+		await runAsAdministrator(pooler.url, 'select pg_sleep(0.2)');
+		await write('again');
+		await runAsAdministrator(pooler.url, 'select 1');
 		await pooler.redirect(await freePort());
 		// The first client waits for the login. The pooler rejects later ones at once.
 		await assert.rejects(runAsAdministrator(pooler.url, 'select 1'));
 		await assert.rejects(write('second'), { ...rejected, message: /server_login_retry/ });
-		assert.deepEqual(await notes(), ['first']);
+		assert.deepEqual(await notes(), ['first', 'again']);
 	});
 
 	test('is unknown if the pooler loses its server', async () => {

@@ -11,9 +11,10 @@ const ALLOWED: Readonly<Record<string, string>> = {
 		'follows a chain of calls, never crosses processes',
 	'packages/flotilla/src/features/two-phase-commit/atomic-run.ts runs':
 		'follows a chain of calls, never crosses processes',
-	'packages/flotilla/src/database/branch.ts paths':
+	'packages/flotilla/src/database/session/branch.ts paths':
 		'follows a chain of calls, never crosses processes',
-	'packages/flotilla/src/database/row-decoding.ts decoders': 'a pure function of a schema, kept',
+	'packages/flotilla/src/database/rows/row-decoding.ts decoders':
+		'a pure function of a schema, kept',
 	'packages/flotilla/src/features/event-sourcing/aggregate.ts wireSchemas':
 		'a pure function of a schema, kept',
 	'packages/flotilla/src/contract/unknown-fields.ts leavesOfNode':
@@ -23,17 +24,21 @@ const ALLOWED: Readonly<Record<string, string>> = {
 	'packages/flotilla/src/contract/union-values.ts withUnions': 'a pure function of a schema, kept',
 	'packages/flotilla/src/contract/wire-form.ts converting': 'a pure function of a schema, kept',
 	'packages/flotilla/src/contract/large-schema.ts conversions': 'a pure function of a schema, kept',
-	'packages/flotilla/src/database/sql-templates.ts templates':
+	'packages/flotilla/src/database/statements/sql-templates.ts templates':
 		'a pure function of a template, kept',
-	'packages/flotilla/src/database/session-state.ts readings': 'a pure function of a template, kept',
+	'packages/flotilla/src/database/session/session-state.ts readings':
+		'a pure function of a template, kept',
 	'packages/flotilla/src/database/server/sharing/reach.ts parsedCode':
 		'a pure function of stored code, kept',
 	'packages/flotilla/src/sql/tokens.ts phrases': 'a pure function of a phrase, kept',
-	'packages/flotilla/src/database/sql.ts listStrings': 'a pure function of a length, kept',
-	'packages/flotilla/src/database/migration-steps.ts knownTexts':
+	'packages/flotilla/src/database/statements/sql.ts listStrings':
+		'a pure function of a length, kept',
+	'packages/flotilla/src/database/migrations/migration-steps.ts knownTexts':
 		'a pure function of a migration, kept',
-	'packages/flotilla/src/database/merged-columns.ts known': 'a pure function of migrations, kept',
-	'packages/flotilla/src/database/table-rebuild.ts known': 'a pure function of a migration, kept',
+	'packages/flotilla/src/database/migrations/merged-columns.ts known':
+		'a pure function of migrations, kept',
+	'packages/flotilla/src/database/migrations/table-rebuild.ts known':
+		'a pure function of a migration, kept',
 	'packages/flotilla/src/call/error-makers.ts made': 'a pure function of an operation, kept',
 };
 

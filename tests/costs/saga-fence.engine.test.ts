@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { sql } from 'flotilla';
 import type { SqlSession } from 'flotilla/engine';
 import { openPostgresProxy } from '../../benchmarks/src/load/postgres-proxy.ts';
-import { runTag } from '../../packages/flotilla/src/database/reading.ts';
+import { runTag } from '../../packages/flotilla/src/database/session/reading.ts';
 import { sagasMigrations } from '../../packages/flotilla/src/features/sagas/migration.ts';
 import { isLostSaga, writeSaga } from '../../packages/flotilla/src/features/sagas/saga-store.ts';
 import { databasesOn } from '../behaviour/testing-processes.ts';

@@ -204,7 +204,7 @@ export const bank: readonly Mutant[] = [
 	{
 		name: 'lease outlives its holder',
 		story: 'Who holds the lease gives it up when it stops, so nobody needs to take it away.',
-		file: 'packages/flotilla/src/database/lease.ts',
+		file: 'packages/flotilla/src/database/leases/lease.ts',
 		changes: [[' || seen.stillMs >= leaseMs;', ';']],
 		simulations: [crashedProjections],
 	},
@@ -346,14 +346,14 @@ export const bank: readonly Mutant[] = [
 	{
 		name: 'nobody watches for work',
 		story: 'A task runs only in the holder of its lease, and an idle lease has no holder.',
-		file: 'packages/flotilla/src/database/lease.ts',
+		file: 'packages/flotilla/src/database/leases/lease.ts',
 		changes: [["!isWanted) return 'free';", "!isWanted) return 'other';"]],
 		simulations: [projections],
 	},
 	{
 		name: 'timer lost on restart',
 		story: 'Who does not get the lease when it starts sets no timer to look again.',
-		file: 'packages/flotilla/src/database/lease.ts',
+		file: 'packages/flotilla/src/database/leases/lease.ts',
 		changes: [
 			['		this.#task.wakeIn(this.held ?', '		if (this.held) this.#task.wakeIn(this.held ?'],
 		],
@@ -475,7 +475,7 @@ export const bank: readonly Mutant[] = [
 	{
 		name: 'optimistic version check dropped',
 		story: 'The update no longer asks whether somebody else has changed the row.',
-		file: 'packages/flotilla/src/database/versioned-rows.ts',
+		file: 'packages/flotilla/src/database/rows/versioned-rows.ts',
 		changes: [['version !== expect', 'version < expect']],
 		simulations: [warehouse],
 	},
@@ -816,14 +816,14 @@ export const bank: readonly Mutant[] = [
 	{
 		name: 'dead process stays in the registry',
 		story: 'A process leaves the registry when it stops, so whatever is listed there runs.',
-		file: 'packages/flotilla/src/database/membership.ts',
+		file: 'packages/flotilla/src/database/leases/membership.ts',
 		changes: [['(isProbed(grant) ? leaseMs : idleLeaseMs)', 'Infinity']],
 		simulations: [registry],
 	},
 	{
 		name: 'forgotten process does not come back',
 		story: 'Others have declared this process dead, so it must not enter again.',
-		file: 'packages/flotilla/src/database/membership.ts',
+		file: 'packages/flotilla/src/database/leases/membership.ts',
 		changes: [
 			[
 				'this.#own = { name, holder };',

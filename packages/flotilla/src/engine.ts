@@ -10,12 +10,10 @@ export { describeFrames } from './call/describe-frames.ts';
 // Databases.
 export { currentContext } from './context/current.ts';
 export { addressIn, lastingAddress, type WorkOrigin } from './context/identity.ts';
-export { blockingMarks } from './database/blocking-marks.ts';
-// For query libraries, whose transactions are savepoints.
-export { Branch, type BranchPath, currentBranches, runNested } from './database/branch.ts';
-export { exactNumber, isSameDecimal } from './database/exact-numbers.ts';
-export { rejectReservedVerb } from './database/portable-statement.ts';
-export { dateOf, textOfDate } from './database/postgres-times.ts';
+export { blockingMarks } from './database/migrations/blocking-marks.ts';
+export { schemaOf } from './database/migrations/service-schema.ts';
+export { exactNumber, isSameDecimal } from './database/rows/exact-numbers.ts';
+export { dateOf, textOfDate } from './database/rows/postgres-times.ts';
 // The client of every database server.
 export {
 	connectionShortage,
@@ -26,10 +24,9 @@ export {
 export type { ServerConnection, TransactionStart } from './database/server/server-connection.ts';
 export { ServerDatabase, type ServerDatabaseOptions } from './database/server/server-database.ts';
 export type { ReplicaServer } from './database/server/server-replica.ts';
-export { schemaOf } from './database/service-schema.ts';
-export { singleStatement } from './database/single-statement.ts';
-// SQLite, for hosts that provide their own connections.
-export { clearSqlTemplates } from './database/sql-templates.ts';
+// For query libraries, whose transactions are savepoints.
+export { Branch, type BranchPath, currentBranches, runNested } from './database/session/branch.ts';
+export { singleStatement } from './database/session/single-statement.ts';
 export { makeDurable } from './database/sqlite/durability.ts';
 export { enforceForeignKeys } from './database/sqlite/foreign-keys.ts';
 export type {
@@ -46,6 +43,9 @@ export {
 } from './database/sqlite/sqlite-database.ts';
 export { sqliteError } from './database/sqlite/sqlite-errors.ts';
 export { StatementCache } from './database/sqlite/statement-cache.ts';
+export { rejectReservedVerb } from './database/statements/portable-statement.ts';
+// SQLite, for hosts that provide their own connections.
+export { clearSqlTemplates } from './database/statements/sql-templates.ts';
 export { withCauses } from './errors/error-text.ts';
 export { rejectUnknownOptions } from './errors/unknown-options.ts';
 // The interfaces of the host.

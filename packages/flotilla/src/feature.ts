@@ -4,7 +4,7 @@
  * @module
  */
 
-export { type TaskLeaseParts, taskLease } from './database/lease.ts';
+export { type TaskLeaseParts, taskLease } from './database/leases/lease.ts';
 export {
 	BackgroundTask,
 	type BackgroundTaskOptions,

@@ -75,7 +75,11 @@ export {
 	unknownFields,
 } from './contract/unknown-fields.ts';
 export { wireForm } from './contract/wire-form.ts';
-export { isRoundedInteger, parseForeignJson, roundingProblem } from './database/exact-numbers.ts';
+export {
+	isRoundedInteger,
+	parseForeignJson,
+	roundingProblem,
+} from './database/rows/exact-numbers.ts';
 export { isErrorCode } from './errors/error-table.ts';
 export { editDistance, nearest } from './errors/nearest.ts';
 export { rejectProblems, rejectUnknownOptions } from './errors/unknown-options.ts';

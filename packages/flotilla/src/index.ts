@@ -38,15 +38,15 @@ export type { Logger } from './call/logger.ts';
 export type { ResilienceOptions, ResilientCaller } from './call/resilient.ts';
 export type { Principal } from './context/principal.ts';
 export type { TenantOptions } from './context/tenant-ids.ts';
-export type { Migration } from './database/migration.ts';
-export type { QueryResult, Reader, Writer } from './database/session.ts';
-export { json, list, type ParameterValue, type Sql, sql } from './database/sql.ts';
+export type { Migration } from './database/migrations/migration.ts';
 export {
 	type RowChange,
 	type RowChanges,
 	type VersionedRows,
 	versionedRows,
-} from './database/versioned-rows.ts';
+} from './database/rows/versioned-rows.ts';
+export type { QueryResult, Reader, Writer } from './database/session/session.ts';
+export { json, list, type ParameterValue, type Sql, sql } from './database/statements/sql.ts';
 export type { Cryptography, KeyPair, PrivateKey, PublicKey } from './host/cryptography.ts';
 export { type App, app } from './service/app.ts';
 export type { Call, Delivery, Environment, Implementation } from './service/environment.ts';

@@ -1,6 +1,6 @@
 // Runs apps, and their supporting processes.
 
-export type { PendingMigration } from './database/migrate.ts';
+export type { PendingMigration } from './database/migrations/migrate.ts';
 export type { ReplayVerdict } from './features/sagas/replay-check.ts';
 export type { Address, TlsOptions } from './host/network.ts';
 export { type Endpoint, type Registry, staticRegistry } from './host/registry.ts';

@@ -1,5 +1,5 @@
-import { sharedNow } from '../database/shared-clock.ts';
-import type { Sql } from '../database/sql.ts';
+import { sharedNow } from '../database/clocks/shared-clock.ts';
+import type { Sql } from '../database/statements/sql.ts';
 import type { Clock } from '../host/clock.ts';
 import type { Database, SqlSession } from '../host/database.ts';
 

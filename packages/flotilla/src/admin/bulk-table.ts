@@ -1,4 +1,4 @@
-import { list, type Sql, sql } from '../database/sql.ts';
+import { list, type Sql, sql } from '../database/statements/sql.ts';
 import type { SqlRow, SqlSession } from '../host/database.ts';
 import { type AdministeredQueue, changeQueue, readQueue } from './administered-queue.ts';
 import type { BulkBatch, BulkItem, BulkRequest, BulkResult } from './bulk-contract.ts';

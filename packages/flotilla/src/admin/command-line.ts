@@ -2,7 +2,7 @@
 
 import type { JsonSchema } from '../contract/schema.ts';
 import { allowedTypes, type KnownField, knownFields } from '../contract/unknown-fields.ts';
-import { parseForeignJson, roundingProblem } from '../database/exact-numbers.ts';
+import { parseForeignJson, roundingProblem } from '../database/rows/exact-numbers.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import { nearest } from '../errors/nearest.ts';
 import { type AdminConnection, adminClient, allPages } from './client.ts';

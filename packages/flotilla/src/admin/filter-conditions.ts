@@ -1,7 +1,7 @@
 // The SQL of filters. It avoids `like`, which ignores case only in SQLite and would treat `%` and `_` as wildcards.
 
 import { lastingAddress } from '../context/identity.ts';
-import { type Sql, sql } from '../database/sql.ts';
+import { type Sql, sql } from '../database/statements/sql.ts';
 
 /** Makes the condition of each field of a filter. The compiler checks that none is forgotten. */
 export type Conditions<Filter> = {

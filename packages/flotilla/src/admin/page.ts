@@ -1,4 +1,4 @@
-import { identifier, list, type Sql, sql } from '../database/sql.ts';
+import { identifier, list, type Sql, sql } from '../database/statements/sql.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import type { SqlRow, SqlSession } from '../host/database.ts';
 

@@ -2,7 +2,7 @@
 // executes the operation once for each source of data.
 
 import { z } from 'zod';
-import { parseForeignJson, roundingProblem } from '../database/exact-numbers.ts';
+import { parseForeignJson, roundingProblem } from '../database/rows/exact-numbers.ts';
 import { isErrorCode } from '../errors/error-table.ts';
 import { errorText } from '../errors/error-text.ts';
 import { type Effect, FlotillaError, isFlotillaError } from '../errors/flotilla-error.ts';

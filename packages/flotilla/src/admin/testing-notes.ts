@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { sql } from '../database/sql.ts';
+import { sql } from '../database/statements/sql.ts';
 import { feature } from '../service/feature.ts';
 import type { Feature } from '../service/uses.ts';
 import { administerServices } from './administer.ts';

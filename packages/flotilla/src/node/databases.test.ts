@@ -16,7 +16,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { test } from 'node:test';
-import { sql } from '../database/sql.ts';
+import { sql } from '../database/statements/sql.ts';
 import type { Database } from '../host/database.ts';
 import type { RandomSource } from '../host/random.ts';
 import { NodeDatabases } from './databases.ts';

@@ -1,4 +1,4 @@
-import type { MigrationPlan } from '../database/migration-steps.ts';
+import type { MigrationPlan } from '../database/migrations/migration-steps.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import { eventStreaming } from '../features/event-streaming/feature.ts';
 import { events } from '../features/events/feature.ts';

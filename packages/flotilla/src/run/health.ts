@@ -1,4 +1,4 @@
-import { sql } from '../database/sql.ts';
+import { sql } from '../database/statements/sql.ts';
 import type { Database } from '../host/database.ts';
 import type { Host } from '../host/host.ts';
 import type { Limits } from '../limits.ts';

@@ -1,7 +1,7 @@
 import { type Administration, administerServices } from '../admin/administer.ts';
 import { LeasesAdmin } from '../admin/lease-contract.ts';
-import { readGrants } from '../database/lease-table.ts';
-import { sql } from '../database/sql.ts';
+import { readGrants } from '../database/leases/lease-table.ts';
+import { sql } from '../database/statements/sql.ts';
 import type { Database } from '../host/database.ts';
 
 /** Implements `LeasesAdmin`. @param databases By name of the service. */

@@ -1,4 +1,4 @@
-import type { PendingMigration } from '../database/migrate.ts';
+import type { PendingMigration } from '../database/migrations/migrate.ts';
 import type { Databases } from '../host/database.ts';
 import { nodeHost } from '../node/node-host.ts';
 import type { App } from '../service/app.ts';
@@ -86,8 +86,8 @@ export async function openAppDatabases(
 	options: Omit<MigrateOptions, 'check'>,
 ): Promise<AppDatabases> {
 	// A process without databases does not load these.
-	const { checkMigrations, migrateTogether } = await import('../database/migrate.ts');
-	const { waitOptionsOf } = await import('../database/migration-waits.ts');
+	const { checkMigrations, migrateTogether } = await import('../database/migrations/migrate.ts');
+	const { waitOptionsOf } = await import('../database/migrations/migration-waits.ts');
 	const { migrateInOrder, neighboursAmong } = await import('./migration-order.ts');
 	const host = nodeHost();
 	const limits = resolveLimits(options.limits);

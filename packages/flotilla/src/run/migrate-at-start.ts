@@ -1,6 +1,6 @@
-import { checkMigrations, migrate, type PendingMigration } from '../database/migrate.ts';
-import type { MigrationPlan } from '../database/migration-steps.ts';
-import { waitOptionsOf } from '../database/migration-waits.ts';
+import { checkMigrations, migrate, type PendingMigration } from '../database/migrations/migrate.ts';
+import type { MigrationPlan } from '../database/migrations/migration-steps.ts';
+import { waitOptionsOf } from '../database/migrations/migration-waits.ts';
 import type { Database } from '../host/database.ts';
 import type { Host } from '../host/host.ts';
 import type { Limits } from '../limits.ts';

@@ -1,9 +1,9 @@
 // The services of one database may use each other's tables. Each has its own connection, so a migration sees only those of the
 // others that have committed.
-import type { PendingMigration } from '../database/migrate.ts';
-import type { MigrationPlan } from '../database/migration-steps.ts';
-import { schemaOf } from '../database/service-schema.ts';
-import { sql } from '../database/sql.ts';
+import type { PendingMigration } from '../database/migrations/migrate.ts';
+import type { MigrationPlan } from '../database/migrations/migration-steps.ts';
+import { schemaOf } from '../database/migrations/service-schema.ts';
+import { sql } from '../database/statements/sql.ts';
 import { FlotillaError, isFlotillaError } from '../errors/flotilla-error.ts';
 import type { Database } from '../host/database.ts';
 

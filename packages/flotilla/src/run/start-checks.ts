@@ -2,7 +2,7 @@ import { Cancellation } from '../context/cancellation.ts';
 import { lastingAddress } from '../context/identity.ts';
 import type { Contract } from '../contract/contract.ts';
 import { databaseLimits } from '../database/limits.ts';
-import { sql } from '../database/sql.ts';
+import { sql } from '../database/statements/sql.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import { FollowedLog } from '../features/event-streaming/followed-log.ts';
 import { retryWhileUnavailable } from '../features/event-streaming/retry-while-unavailable.ts';

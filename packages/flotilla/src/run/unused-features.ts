@@ -1,5 +1,5 @@
-import { separateReads } from '../database/single-statement.ts';
-import { list, type Sql, sql } from '../database/sql.ts';
+import { separateReads } from '../database/session/single-statement.ts';
+import { list, type Sql, sql } from '../database/statements/sql.ts';
 import type { Database, SqlSession } from '../host/database.ts';
 import type { App } from '../service/app.ts';
 import { howToUse, optionalFeatures } from '../service/optional-features.ts';

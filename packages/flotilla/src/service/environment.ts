@@ -11,7 +11,7 @@ import type {
 	StreamOf,
 } from '../contract/definition.ts';
 import type { InputOf, OutputOf, Schema } from '../contract/schema.ts';
-import type { Reader } from '../database/session.ts';
+import type { Reader } from '../database/session/session.ts';
 import type { Cryptography } from '../host/cryptography.ts';
 import type { RetryPolicy } from '../work/retry-policy.ts';
 import type { EventSource } from './event-stream.ts';

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { z } from 'zod';
 import { contract } from '../contract/contract.ts';
-import type { Writer } from '../database/session.ts';
+import type { Writer } from '../database/session/session.ts';
 import { nodeHost } from '../node/node-host.ts';
 import { run } from '../run/run.ts';
 import { app } from './app.ts';

@@ -3,7 +3,7 @@ import type { EventType } from '../contract/compile-events.ts';
 import type { Contract } from '../contract/contract.ts';
 import type { OutputOf, Schema } from '../contract/schema.ts';
 import { checkSecretFields } from '../contract/secret-fields.ts';
-import type { Migration } from '../database/migration.ts';
+import type { Migration } from '../database/migrations/migration.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import type { DatabaseDeclaration } from '../host/database.ts';
 import type { RetryPolicy } from '../work/retry-policy.ts';

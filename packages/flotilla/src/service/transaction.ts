@@ -1,7 +1,7 @@
 import type { CallArguments } from '../contract/client.ts';
 import type { Contract } from '../contract/contract.ts';
 import type { InputOf, Schema } from '../contract/schema.ts';
-import type { Writer } from '../database/session.ts';
+import type { Writer } from '../database/session/session.ts';
 import type { RetryPolicy } from '../work/retry-policy.ts';
 import type { JobCancellers, JobKeyOptions } from './job-keys.ts';
 import type { SagaTransaction } from './saga-control.ts';

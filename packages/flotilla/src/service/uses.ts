@@ -1,5 +1,5 @@
 // Browser code imports these types through `flotilla`, so they must not refer to the types of a process.
-import type { Migration } from '../database/migration.ts';
+import type { Migration } from '../database/migrations/migration.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 
 /**

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { ManualClock } from '../call/testing-manual-clock.ts';
-import { migrate } from '../database/migrate.ts';
+import { migrate } from '../database/migrations/migrate.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import type { Database } from '../host/database.ts';
 import { nodeHost } from '../node/node-host.ts';

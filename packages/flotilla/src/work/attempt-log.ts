@@ -1,5 +1,5 @@
 import { uuidV7 } from '../context/identifiers.ts';
-import { sharedNow } from '../database/shared-clock.ts';
+import { sharedNow } from '../database/clocks/shared-clock.ts';
 import { errorTable } from '../errors/error-table.ts';
 import { errorText } from '../errors/error-text.ts';
 import { FlotillaError, isFlotillaError } from '../errors/flotilla-error.ts';

@@ -1,7 +1,7 @@
-import { issue } from '../database/issue.ts';
-import type { Migration } from '../database/migration.ts';
-import { setBased } from '../database/set-based.ts';
-import { list, type Sql, sql } from '../database/sql.ts';
+import type { Migration } from '../database/migrations/migration.ts';
+import { issue } from '../database/session/issue.ts';
+import { setBased } from '../database/statements/set-based.ts';
+import { list, type Sql, sql } from '../database/statements/sql.ts';
 import type { SqlSession } from '../host/database.ts';
 
 /** The work of a service that is being retried right now, or that was in flight during a crash. */

@@ -4,7 +4,7 @@ import { digestOf } from '../call/input-digest.ts';
 import type { OperationVersions, StoredResponse } from '../call/operation-versions.ts';
 import { traitsOf } from '../context/identity.ts';
 import { isDeclaredError } from '../contract/declared-error.ts';
-import type { Writer } from '../database/session.ts';
+import type { Writer } from '../database/session/session.ts';
 import { FlotillaError, isFlotillaError } from '../errors/flotilla-error.ts';
 import type { Host } from '../host/host.ts';
 import { InFlight } from '../host/in-flight.ts';

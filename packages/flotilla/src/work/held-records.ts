@@ -1,4 +1,4 @@
-import { list, type Sql, sql } from '../database/sql.ts';
+import { list, type Sql, sql } from '../database/statements/sql.ts';
 import type { Database } from '../host/database.ts';
 import { workLimits } from './limits.ts';
 

@@ -4,8 +4,8 @@ import {
 	lastingSql,
 	positionSql,
 	versionSql,
-} from '../database/address-sql.ts';
-import type { Migration } from '../database/migration.ts';
+} from '../database/migrations/address-sql.ts';
+import type { Migration } from '../database/migrations/migration.ts';
 import type { Dialect } from '../host/database.ts';
 
 /**

@@ -1,7 +1,7 @@
-import { batched, rowSource } from '../database/batched-rows.ts';
-import { issue } from '../database/issue.ts';
-import { setBased } from '../database/set-based.ts';
-import { type Sql, sql } from '../database/sql.ts';
+import { batched, rowSource } from '../database/rows/batched-rows.ts';
+import { issue } from '../database/session/issue.ts';
+import { setBased } from '../database/statements/set-based.ts';
+import { type Sql, sql } from '../database/statements/sql.ts';
 import type { BatchKind, SqlRow, SqlSession } from '../host/database.ts';
 import { type CommandForms, compareInputs, type IdempotencyRecord } from './idempotency-record.ts';
 import { workLimits } from './limits.ts';

@@ -1,4 +1,4 @@
-import { isTooLarge } from '../database/byte-batches.ts';
+import { isTooLarge } from '../database/rows/byte-batches.ts';
 import { FlotillaError, isFlotillaError } from '../errors/flotilla-error.ts';
 import { mustNotRepeat } from '../errors/must-not-repeat.ts';
 import { nearest } from '../errors/nearest.ts';

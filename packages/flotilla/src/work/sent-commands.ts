@@ -1,6 +1,6 @@
 import type { CallContext } from '../call/call-context.ts';
 import { digestOf } from '../call/input-digest.ts';
-import { sql } from '../database/sql.ts';
+import { sql } from '../database/statements/sql.ts';
 import { errorText } from '../errors/error-text.ts';
 import { FlotillaError, isFlotillaError } from '../errors/flotilla-error.ts';
 import type { SqlSession } from '../host/database.ts';

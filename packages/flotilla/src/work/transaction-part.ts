@@ -1,6 +1,6 @@
 import type { Context } from '../context/context.ts';
-import type { Nesting, SavepointParticipant } from '../database/savepoints.ts';
-import type { Writer } from '../database/session.ts';
+import type { Nesting, SavepointParticipant } from '../database/session/savepoints.ts';
+import type { Writer } from '../database/session/session.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import type { SqlSession } from '../host/database.ts';
 import type { RecordKey } from './idempotency-store.ts';

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { ManualClock } from '../../call/testing-manual-clock.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { defaultLimits } from '../../limits.ts';
-import type { RunOutcome } from '../session-run.ts';
+import type { RunOutcome } from '../session/session-run.ts';
 import { Contention, delayMs } from './contention.ts';
 
 test('transactions that have not lost yet run side by side', async () => {

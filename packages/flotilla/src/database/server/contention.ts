@@ -1,7 +1,7 @@
 import { backoffMs } from '../../host/backoff.ts';
 import type { Clock, Timer } from '../../host/clock.ts';
-import { isConflict } from '../retry-on-conflict.ts';
-import type { RunOutcome } from '../session-run.ts';
+import { isConflict } from '../session/retry-on-conflict.ts';
+import type { RunOutcome } from '../session/session-run.ts';
 import { overloaded } from './connection-pool.ts';
 
 /** The number of conflicts after which a transaction runs alone. */

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { BatchKind } from '../../host/database.ts';
 import { databaseLimits } from '../limits.ts';
-import { sql } from '../sql.ts';
+import { sql } from '../statements/sql.ts';
 import { DeferredRows } from './deferred-rows.ts';
 
 const write = (rows: readonly unknown[]) => sql`insert ${rows.join()}`;

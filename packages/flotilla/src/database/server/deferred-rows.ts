@@ -7,7 +7,7 @@ import type {
 	SqlStatement,
 } from '../../host/database.ts';
 import { descriptionOf, mayUseTable } from '../../sql/describe.ts';
-import { byteBatches } from '../byte-batches.ts';
+import { byteBatches } from '../rows/byte-batches.ts';
 
 /** A statement that writes deferred rows. */
 export interface BatchWrite {

@@ -1,6 +1,6 @@
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { Continuity, SqlSession } from '../../host/database.ts';
-import { reported } from '../reported.ts';
+import { reported } from '../session/reported.ts';
 import type { ServerConnection } from './server-connection.ts';
 import { ServerTransaction } from './server-transaction.ts';
 

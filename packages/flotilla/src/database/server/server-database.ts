@@ -19,15 +19,16 @@ import type {
 import type { Host } from '../../host/host.ts';
 import type { RandomSource } from '../../host/random.ts';
 import { defaultLimits } from '../../limits.ts';
-import { type EndOfTurn, ExternalAwaitDetector } from '../external-await.ts';
-import { type ConflictRetryOptions, retryOnConflict } from '../retry-on-conflict.ts';
-import { type RunOutcome, ScriptRun } from '../session-run.ts';
-import { singleStatement } from '../single-statement.ts';
-import { sql } from '../sql.ts';
+import { type EndOfTurn, ExternalAwaitDetector } from '../session/external-await.ts';
+import { type ConflictRetryOptions, retryOnConflict } from '../session/retry-on-conflict.ts';
+import { type RunOutcome, ScriptRun } from '../session/session-run.ts';
+import { singleStatement } from '../session/single-statement.ts';
+import { sql } from '../statements/sql.ts';
 import { ConnectionPool } from './connection-pool.ts';
 import { Contention, delayMs } from './contention.ts';
-import { GroupPolicy } from './group-policy.ts';
-import { GroupQueue, type GroupQueueParts } from './group-queue.ts';
+import { GroupPolicy } from './group/group-policy.ts';
+import { GroupQueue, type GroupQueueParts } from './group/group-queue.ts';
+import { WriteHistory } from './group/write-history.ts';
 import { Notifications } from './notifications.ts';
 import type { ServerConnection, TransactionStart } from './server-connection.ts';
 import { ServerContinuity } from './server-continuity.ts';
@@ -37,7 +38,6 @@ import { PostgresSharing } from './sharing/postgres-sharing.ts';
 import type { Sharing } from './sharing/sharing.ts';
 import { SqliteSharing } from './sharing/sqlite-sharing.ts';
 import { SnapshotQueue, type SnapshotQueueParts } from './snapshot-queue.ts';
-import { WriteHistory } from './write-history.ts';
 
 /** The reads of leases and health checks are so short that they can share their one connection from the start. */
 const reservedSnapshots = 8;

@@ -7,9 +7,9 @@ import type {
 	SqlSession,
 	SqlStatement,
 } from '../../host/database.ts';
-import type { ExternalAwaitDetector } from '../external-await.ts';
 import { databaseLimits } from '../limits.ts';
-import type { RunOutcome } from '../session-run.ts';
+import type { ExternalAwaitDetector } from '../session/external-await.ts';
+import type { RunOutcome } from '../session/session-run.ts';
 import { ConnectionPool } from './connection-pool.ts';
 import type { ServerConnection } from './server-connection.ts';
 import { ServerTransaction } from './server-transaction.ts';

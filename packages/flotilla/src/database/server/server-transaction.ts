@@ -1,7 +1,7 @@
 import type { ExclusiveOptions, SqlResult, SqlStatement } from '../../host/database.ts';
-import { rejectUnportableValues } from '../portable-statement.ts';
-import type { RunOutcome } from '../session-run.ts';
-import { failed } from './group-verdicts.ts';
+import type { RunOutcome } from '../session/session-run.ts';
+import { rejectUnportableValues } from '../statements/portable-statement.ts';
+import { failed } from './group/group-verdicts.ts';
 import type { ServerConnection, TransactionStart } from './server-connection.ts';
 
 /**

@@ -2,13 +2,13 @@ import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { Clock, Timer } from '../../host/clock.ts';
 import type { Dialect, SqlResult, SqlSession, SqlStatement } from '../../host/database.ts';
 import { descriptionOf } from '../../sql/describe.ts';
-import type { ExternalAwaitDetector } from '../external-await.ts';
 import { databaseLimits } from '../limits.ts';
-import { rejectUnportableValues } from '../portable-statement.ts';
-import type { RunOutcome } from '../session-run.ts';
-import { sql } from '../sql.ts';
+import type { ExternalAwaitDetector } from '../session/external-await.ts';
+import type { RunOutcome } from '../session/session-run.ts';
+import { rejectUnportableValues } from '../statements/portable-statement.ts';
+import { sql } from '../statements/sql.ts';
 import { type ConnectionPool, overloaded } from './connection-pool.ts';
-import { failed } from './group-verdicts.ts';
+import { failed } from './group/group-verdicts.ts';
 import type { ServerConnection, TransactionStart } from './server-connection.ts';
 import { ServerTransaction } from './server-transaction.ts';
 

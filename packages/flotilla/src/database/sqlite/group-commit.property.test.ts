@@ -4,7 +4,7 @@ import fc from 'fast-check';
 import type { Database } from '../../host/database.ts';
 import { endOfTurn } from '../../node/end-of-turn.ts';
 import { openSqliteWriter } from '../../node/sqlite-connection.ts';
-import { sql } from '../sql.ts';
+import { sql } from '../statements/sql.ts';
 import type { SqliteConnection } from './sqlite-connection.ts';
 import { SqliteDatabase } from './sqlite-database.ts';
 

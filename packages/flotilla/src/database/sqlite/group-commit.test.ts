@@ -8,7 +8,7 @@ import type { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { SqlSession, SqlValue } from '../../host/database.ts';
 import { endOfTurn } from '../../node/end-of-turn.ts';
 import { openSqliteReader, openSqliteWriter } from '../../node/sqlite-connection.ts';
-import { sql } from '../sql.ts';
+import { sql } from '../statements/sql.ts';
 import type { SqliteConnection, SqliteStatement } from './sqlite-connection.ts';
 import { SqliteDatabase, type SqliteDatabaseOptions } from './sqlite-database.ts';
 

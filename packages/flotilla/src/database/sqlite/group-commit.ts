@@ -7,10 +7,10 @@ import type {
 	SqlSession,
 	SqlStatement,
 } from '../../host/database.ts';
-import { isTooLarge, smallerBatches } from '../byte-batches.ts';
-import type { ExternalAwaitDetector } from '../external-await.ts';
 import { databaseLimits } from '../limits.ts';
-import { type ExecuteStatement, type RunOutcome, ScriptRun } from '../session-run.ts';
+import { isTooLarge, smallerBatches } from '../rows/byte-batches.ts';
+import type { ExternalAwaitDetector } from '../session/external-await.ts';
+import { type ExecuteStatement, type RunOutcome, ScriptRun } from '../session/session-run.ts';
 import type { Agreement, WriteTurn } from './agreement.ts';
 import { CommitDelay } from './commit-delay.ts';
 import { BatchQueue, type ConnectionQueue } from './connection-queue.ts';

@@ -9,7 +9,7 @@ import type { SqlSession } from '../../host/database.ts';
 import { hostLimits } from '../../host/limits.ts';
 import { NodeDatabases } from '../../node/databases.ts';
 import { nodeHost } from '../../node/node-host.ts';
-import { sql } from '../sql.ts';
+import { sql } from '../statements/sql.ts';
 
 test('SQLite prepares nothing that would do something else when it runs again', async () => {
 	const directory = await mkdtemp(join(tmpdir(), 'prepared-'));

@@ -1,7 +1,7 @@
 import type { SqlSession } from '../../host/database.ts';
-import type { ExternalAwaitDetector } from '../external-await.ts';
 import { databaseLimits } from '../limits.ts';
-import type { ExecuteStatement } from '../session-run.ts';
+import type { ExternalAwaitDetector } from '../session/external-await.ts';
+import type { ExecuteStatement } from '../session/session-run.ts';
 import { BatchQueue, type ConnectionQueue } from './connection-queue.ts';
 import type { SqliteConnection, SqliteStatement } from './sqlite-connection.ts';
 import { sqliteError } from './sqlite-errors.ts';

@@ -14,9 +14,9 @@ import type {
 	SqlSession,
 } from '../../host/database.ts';
 import { defaultLimits } from '../../limits.ts';
-import { type EndOfTurn, ExternalAwaitDetector } from '../external-await.ts';
 import { databaseLimits } from '../limits.ts';
 import { overloaded } from '../server/connection-pool.ts';
+import { type EndOfTurn, ExternalAwaitDetector } from '../session/external-await.ts';
 import type { Agreement } from './agreement.ts';
 import { ConnectionQueue } from './connection-queue.ts';
 import { GroupCommit } from './group-commit.ts';

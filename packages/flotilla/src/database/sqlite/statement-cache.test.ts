@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { openSqliteWriter } from '../../node/sqlite-connection.ts';
-import { sql } from '../sql.ts';
+import { sql } from '../statements/sql.ts';
 import { StatementCache } from './statement-cache.ts';
 
 test('a reader rejects every write that begins with `with`, and runs such a query without a pragma', (t) => {

@@ -4,7 +4,7 @@ import { hostLimits } from '../../host/limits.ts';
 import { descriptionOf, textOf } from '../../sql/describe.ts';
 import type { Description } from '../../sql/description.ts';
 import { codeOf } from '../../sql/lexer.ts';
-import { rejectReservedVerb, rejectUnportableValues } from '../portable-statement.ts';
+import { rejectReservedVerb, rejectUnportableValues } from '../statements/portable-statement.ts';
 import type { SqliteConnection, SqliteStatement, SqliteValue } from './sqlite-connection.ts';
 
 const noRows: readonly SqlRow[] = [];

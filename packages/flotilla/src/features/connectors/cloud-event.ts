@@ -3,7 +3,7 @@
 
 import type { Origin } from '../../context/origin.ts';
 import { givenId } from '../../context/tenant-ids.ts';
-import { parseForeignJson } from '../../database/exact-numbers.ts';
+import { parseForeignJson } from '../../database/rows/exact-numbers.ts';
 import type { BrokerMessage, PublishedEvent } from '../../host/broker.ts';
 import { serviceName } from '../../host/registry.ts';
 import { isObject } from '../../transport/fields.ts';

@@ -1,6 +1,6 @@
 import type { FailedWork } from '../../admin/failed-work.ts';
 import { type FailedWorkStores, failedWorkStores } from '../../admin/failed-work-store.ts';
-import { list, sql } from '../../database/sql.ts';
+import { list, sql } from '../../database/statements/sql.ts';
 import type { SqlRow } from '../../host/database.ts';
 import type { Inbox } from './inbox.ts';
 

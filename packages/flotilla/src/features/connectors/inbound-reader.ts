@@ -1,4 +1,4 @@
-import { type Lease, onDemandLease } from '../../database/lease.ts';
+import { type Lease, onDemandLease } from '../../database/leases/lease.ts';
 import { errorText } from '../../errors/error-text.ts';
 import { BackgroundTask } from '../../host/background-task.ts';
 import type { BrokerClient, BrokerMessage } from '../../host/broker.ts';

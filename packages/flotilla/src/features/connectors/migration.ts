@@ -1,4 +1,4 @@
-import type { Migration } from '../../database/migration.ts';
+import type { Migration } from '../../database/migrations/migration.ts';
 
 /** The tables of an inbound connector: how far it has read, the digests of the ids that it has seen, and its failed messages. */
 export const inboundMigration: Migration = {

@@ -7,9 +7,9 @@ import {
 	observeGrant,
 	readGrants,
 	releaseOf,
-} from '../../database/lease-table.ts';
+} from '../../database/leases/lease-table.ts';
 import { databaseLimits } from '../../database/limits.ts';
-import { sql } from '../../database/sql.ts';
+import { sql } from '../../database/statements/sql.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { BackgroundTask } from '../../host/background-task.ts';
 import type { Database } from '../../host/database.ts';

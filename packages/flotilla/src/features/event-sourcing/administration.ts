@@ -2,7 +2,7 @@ import { type Administration, administerServices } from '../../admin/administer.
 import type { Listing, Pager } from '../../admin/page.ts';
 import { backgroundContext } from '../../context/background.ts';
 import { TraceContext } from '../../context/trace-context.ts';
-import type { TenantIds } from '../../database/tenant-ids.ts';
+import type { TenantIds } from '../../database/migrations/tenant-ids.ts';
 import type { Host } from '../../host/host.ts';
 import type { UnitOfWork } from '../../work/unit-of-work.ts';
 import { type LogAccess, type LogWriter, logOf } from '../events/log-writer.ts';

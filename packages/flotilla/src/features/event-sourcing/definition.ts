@@ -3,7 +3,7 @@ import type { Principal } from '../../context/principal.ts';
 import type { TenantOptions } from '../../context/tenant-ids.ts';
 import type { EventDefinition } from '../../contract/definition.ts';
 import type { InputOf, OutputOf, Schema } from '../../contract/schema.ts';
-import type { Reader, Writer } from '../../database/session.ts';
+import type { Reader, Writer } from '../../database/session/session.ts';
 import type { AnyAggregate } from '../../service/service.ts';
 import type { StateChange } from './state-changes.ts';
 

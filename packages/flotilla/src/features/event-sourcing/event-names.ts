@@ -1,4 +1,4 @@
-import { sql } from '../../database/sql.ts';
+import { sql } from '../../database/statements/sql.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { SqlSession } from '../../host/database.ts';
 import { type Model, unreadable } from './fold.ts';

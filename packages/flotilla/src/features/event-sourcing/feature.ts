@@ -2,7 +2,7 @@ import type { Administration } from '../../admin/administer.ts';
 import { sameJson } from '../../call/input-digest.ts';
 import type { LoggedType } from '../../contract/compile-events.ts';
 import type { Contract } from '../../contract/contract.ts';
-import { TenantIds } from '../../database/tenant-ids.ts';
+import { TenantIds } from '../../database/migrations/tenant-ids.ts';
 import { type FeatureInstance, type FeatureParts, feature } from '../../service/feature.ts';
 import type { AnyAggregate, Service } from '../../service/service.ts';
 import type { Feature } from '../../service/uses.ts';

@@ -1,4 +1,4 @@
-import type { Migration } from '../../database/migration.ts';
+import type { Migration } from '../../database/migrations/migration.ts';
 
 /**
  * The tables beside the log: the last event of each stream, one snapshot of each, the hash of the chain at some

@@ -4,7 +4,7 @@ import type { Context } from '../../context/context.ts';
 import { originOf, readOrigin } from '../../context/origin.ts';
 import { type Owner, ownerOf, principalFor, type TenantOptions } from '../../context/tenant-ids.ts';
 import { DeclaredError } from '../../contract/declared-error.ts';
-import type { TenantIds } from '../../database/tenant-ids.ts';
+import type { TenantIds } from '../../database/migrations/tenant-ids.ts';
 import { isFlotillaError } from '../../errors/flotilla-error.ts';
 import type { SqlSession } from '../../host/database.ts';
 import { formatLimits } from '../../host/format-limits.ts';

@@ -1,5 +1,5 @@
-import { issue } from '../../database/issue.ts';
-import { sql } from '../../database/sql.ts';
+import { issue } from '../../database/session/issue.ts';
+import { sql } from '../../database/statements/sql.ts';
 import { BackgroundTask } from '../../host/background-task.ts';
 import type { Cryptography } from '../../host/cryptography.ts';
 import type { Database, SqlSession } from '../../host/database.ts';

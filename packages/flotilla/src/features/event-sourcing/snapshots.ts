@@ -1,6 +1,6 @@
 import { hex } from '../../context/hex.ts';
-import { issue } from '../../database/issue.ts';
-import { sql } from '../../database/sql.ts';
+import { issue } from '../../database/session/issue.ts';
+import { sql } from '../../database/statements/sql.ts';
 import type { Cryptography } from '../../host/cryptography.ts';
 import type { SqlSession } from '../../host/database.ts';
 import type { Model } from './fold.ts';

@@ -1,7 +1,7 @@
-import { batched, forKey, rowSource } from '../../database/batched-rows.ts';
-import { issue } from '../../database/issue.ts';
-import { sql } from '../../database/sql.ts';
-import type { IdKind } from '../../database/tenant-ids.ts';
+import type { IdKind } from '../../database/migrations/tenant-ids.ts';
+import { batched, forKey, rowSource } from '../../database/rows/batched-rows.ts';
+import { issue } from '../../database/session/issue.ts';
+import { sql } from '../../database/statements/sql.ts';
 import type { BatchKind, SqlRow, SqlSession } from '../../host/database.ts';
 import { columns, type StoredEvent, type StreamEvent, toEvent } from '../events/log.ts';
 import { aggregateLimits } from './limits.ts';

@@ -3,7 +3,7 @@ import { isTenant } from '../../context/principal.ts';
 import { givenId, tenantOfId } from '../../context/tenant-ids.ts';
 import { isExactJson } from '../../contract/json-value.ts';
 import { isSchemaVersion } from '../../contract/upcast.ts';
-import type { TenantIds } from '../../database/tenant-ids.ts';
+import type { TenantIds } from '../../database/migrations/tenant-ids.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { SqlSession } from '../../host/database.ts';
 import { formatLimits } from '../../host/format-limits.ts';

@@ -1,4 +1,4 @@
-import { sql } from '../../database/sql.ts';
+import { sql } from '../../database/statements/sql.ts';
 import type { Cryptography } from '../../host/cryptography.ts';
 import { eventLimits } from '../events/limits.ts';
 import type { LogAccess } from '../events/log-writer.ts';

@@ -1,7 +1,7 @@
 import { tenantOf } from '../../context/origin.ts';
 import { givenId, storedId } from '../../context/tenant-ids.ts';
-import { type Sql, sql } from '../../database/sql.ts';
-import { isOfAnyTenant } from '../../database/tenant-ids.ts';
+import { isOfAnyTenant } from '../../database/migrations/tenant-ids.ts';
+import { type Sql, sql } from '../../database/statements/sql.ts';
 import type { Cryptography } from '../../host/cryptography.ts';
 import type { SqlSession } from '../../host/database.ts';
 import type { Service } from '../../service/service.ts';

@@ -1,4 +1,4 @@
-import { sql } from '../../database/sql.ts';
+import { sql } from '../../database/statements/sql.ts';
 import type { SqlSession } from '../../host/database.ts';
 import { epochAt } from '../events/epoch-table.ts';
 import type { Mark } from '../events/epochs.ts';

@@ -1,6 +1,6 @@
 // A log outlives its contracts. So projections and streams know an event by its name, as aggregates do: `orders@2/paid`
 // may be stored as `orders@1/paid`, or as `order/paid` from the time when it was private.
-import { list, type Sql, sql } from '../../database/sql.ts';
+import { list, type Sql, sql } from '../../database/statements/sql.ts';
 import type { Service } from '../../service/service.ts';
 import { eventName, type StoredEvent } from '../events/log.ts';
 import { upcastEvent } from '../events/stored-data.ts';

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
-import { migrate } from '../../database/migrate.ts';
+import { migrate } from '../../database/migrations/migrate.ts';
 import { nodeHost } from '../../node/node-host.ts';
 import type { Service } from '../../service/service.ts';
 import type { UnitOfWork } from '../../work/unit-of-work.ts';

@@ -1,5 +1,5 @@
 import { databaseLimits } from '../../database/limits.ts';
-import { singleStatement } from '../../database/single-statement.ts';
+import { singleStatement } from '../../database/session/single-statement.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { backoffMs } from '../../host/backoff.ts';
 import type { Database, SqlSession } from '../../host/database.ts';

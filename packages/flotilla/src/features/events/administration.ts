@@ -3,8 +3,8 @@ import { type AdministeredQueue, readQueue } from '../../admin/administered-queu
 import type { Listing, Pager } from '../../admin/page.ts';
 import { tenantOf } from '../../context/origin.ts';
 import { givenId, storedId } from '../../context/tenant-ids.ts';
-import { sql } from '../../database/sql.ts';
-import { isOfAnyTenant } from '../../database/tenant-ids.ts';
+import { isOfAnyTenant } from '../../database/migrations/tenant-ids.ts';
+import { sql } from '../../database/statements/sql.ts';
 import type { SqlSession } from '../../host/database.ts';
 import {
 	EventsAdmin,

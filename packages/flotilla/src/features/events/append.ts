@@ -7,10 +7,10 @@
 //   transaction, before a statement that reads them, and on a replicated database. The next holder of the lock numbers
 //   them first, so no later event overtakes them.
 
-import { batched, rowSource } from '../../database/batched-rows.ts';
-import { issue } from '../../database/issue.ts';
+import { batched, rowSource } from '../../database/rows/batched-rows.ts';
+import { issue } from '../../database/session/issue.ts';
 
-import { type Sql, sql } from '../../database/sql.ts';
+import { type Sql, sql } from '../../database/statements/sql.ts';
 import type { BatchKind, Dialect, SqlSession } from '../../host/database.ts';
 import { eventLimits } from './limits.ts';
 import {

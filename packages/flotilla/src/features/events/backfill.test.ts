@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { contract } from '../../contract/contract.ts';
-import { migrate } from '../../database/migrate.ts';
+import { migrate } from '../../database/migrations/migrate.ts';
 import type { SqlSession } from '../../host/database.ts';
 import { nodeHost } from '../../node/node-host.ts';
 import { appendEvents } from './append.ts';

@@ -1,8 +1,8 @@
 // The cursor of a reader passes the events to which it does not subscribe. When it subscribes later, those since its
 // start point become missed events. Their keys are parked, and a parked key delivers its missed events first.
 
-import { setBased } from '../../database/set-based.ts';
-import { sql } from '../../database/sql.ts';
+import { setBased } from '../../database/statements/set-based.ts';
+import { sql } from '../../database/statements/sql.ts';
 import type { SqlSession } from '../../host/database.ts';
 import { isOneOf, newestPosition } from './log.ts';
 import { lockReader } from './readers.ts';

@@ -1,7 +1,7 @@
-import { type Grant, readGrants } from '../../database/lease-table.ts';
+import { type Grant, readGrants } from '../../database/leases/lease-table.ts';
+import { Membership } from '../../database/leases/membership.ts';
 import { databaseLimits } from '../../database/limits.ts';
-import { Membership } from '../../database/membership.ts';
-import { type Sql, sql } from '../../database/sql.ts';
+import { type Sql, sql } from '../../database/statements/sql.ts';
 import { BackgroundTask } from '../../host/background-task.ts';
 import type { Clock } from '../../host/clock.ts';
 import type { Database } from '../../host/database.ts';

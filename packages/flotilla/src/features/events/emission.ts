@@ -5,7 +5,7 @@ import { storedId } from '../../context/tenant-ids.ts';
 import type { EventType, LoggedType } from '../../contract/compile-events.ts';
 import { storedJson } from '../../contract/stored-json.ts';
 import { schemaVersionOf } from '../../contract/upcast.ts';
-import type { Nesting } from '../../database/savepoints.ts';
+import type { Nesting } from '../../database/session/savepoints.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { Clock } from '../../host/clock.ts';
 import { formatLimits } from '../../host/format-limits.ts';

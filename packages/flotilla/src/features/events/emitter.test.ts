@@ -9,7 +9,7 @@ import { Cancellation } from '../../context/cancellation.ts';
 import type { Context } from '../../context/context.ts';
 import { TraceContext } from '../../context/trace-context.ts';
 import { contract } from '../../contract/contract.ts';
-import { migrate } from '../../database/migrate.ts';
+import { migrate } from '../../database/migrations/migrate.ts';
 import { defaultLimits } from '../../limits.ts';
 import { nodeHost } from '../../node/node-host.ts';
 import { Telemetry } from '../../telemetry/telemetry.ts';

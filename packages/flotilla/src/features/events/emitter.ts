@@ -1,6 +1,6 @@
 import type { Context } from '../../context/context.ts';
-import type { Nesting } from '../../database/savepoints.ts';
-import { TenantIds } from '../../database/tenant-ids.ts';
+import { TenantIds } from '../../database/migrations/tenant-ids.ts';
+import type { Nesting } from '../../database/session/savepoints.ts';
 import type { SqlSession } from '../../host/database.ts';
 import type { Host } from '../../host/host.ts';
 import type { Telemetry } from '../../telemetry/telemetry.ts';

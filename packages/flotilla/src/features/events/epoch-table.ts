@@ -1,5 +1,5 @@
-import type { Migration } from '../../database/migration.ts';
-import { type Sql, sql } from '../../database/sql.ts';
+import type { Migration } from '../../database/migrations/migration.ts';
+import { type Sql, sql } from '../../database/statements/sql.ts';
 import type { SqlSession } from '../../host/database.ts';
 import type { Epoch } from './epochs.ts';
 

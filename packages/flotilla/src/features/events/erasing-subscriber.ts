@@ -1,8 +1,8 @@
 import { stackOf } from '../../call/failure.ts';
 import { storedId, tenantMark } from '../../context/tenant-ids.ts';
 import type { EventType } from '../../contract/compile-events.ts';
-import { singleStatement } from '../../database/single-statement.ts';
-import { sql } from '../../database/sql.ts';
+import { singleStatement } from '../../database/session/single-statement.ts';
+import { sql } from '../../database/statements/sql.ts';
 import { stringOf } from '../../errors/error-text.ts';
 import type { Cryptography } from '../../host/cryptography.ts';
 import type { Database } from '../../host/database.ts';

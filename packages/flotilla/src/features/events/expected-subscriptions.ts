@@ -1,5 +1,5 @@
 import { lastingAddress } from '../../context/identity.ts';
-import { sql } from '../../database/sql.ts';
+import { sql } from '../../database/statements/sql.ts';
 import type { SqlSession } from '../../host/database.ts';
 import { newestPosition } from './log.ts';
 import {

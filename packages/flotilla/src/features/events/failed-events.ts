@@ -6,7 +6,7 @@ import {
 	type StoreFilter,
 } from '../../admin/failed-work-store.ts';
 import type { Listing, Pager } from '../../admin/page.ts';
-import { type Sql, sql } from '../../database/sql.ts';
+import { type Sql, sql } from '../../database/statements/sql.ts';
 import type { SqlSession } from '../../host/database.ts';
 import { isOneOf, type StoredEvent } from './log.ts';
 import { failedEventId, type KeyOfReader, neverMs, readParked, removeMissed } from './parked.ts';

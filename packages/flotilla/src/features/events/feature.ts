@@ -3,7 +3,7 @@ import type { AdministeredQueue } from '../../admin/administered-queue.ts';
 import type { FailedWorkStores } from '../../admin/failed-work-store.ts';
 import { lastingAddress, versionIn } from '../../context/identity.ts';
 import type { Contract } from '../../contract/contract.ts';
-import { separateReads } from '../../database/single-statement.ts';
+import { separateReads } from '../../database/session/single-statement.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { Database } from '../../host/database.ts';
 import { serviceName } from '../../host/registry.ts';

@@ -1,5 +1,5 @@
-import { inEachDialect, isLaterSql, lastingSql } from '../../database/address-sql.ts';
-import type { Migration } from '../../database/migration.ts';
+import { inEachDialect, isLaterSql, lastingSql } from '../../database/migrations/address-sql.ts';
+import type { Migration } from '../../database/migrations/migration.ts';
 import type { Dialect } from '../../host/database.ts';
 import { rekeyingSql } from '../../work/idempotency-migrations.ts';
 

@@ -1,6 +1,6 @@
 import type { Context } from '../../context/context.ts';
 import { databaseLimits } from '../../database/limits.ts';
-import type { Reader } from '../../database/session.ts';
+import type { Reader } from '../../database/session/session.ts';
 import type { UnitOfWork } from '../../work/unit-of-work.ts';
 import type { Emitter } from './emitter.ts';
 

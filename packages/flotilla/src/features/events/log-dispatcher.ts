@@ -1,7 +1,7 @@
 import { uuidV7 } from '../../context/identifiers.ts';
-import { taskLease } from '../../database/lease.ts';
+import { taskLease } from '../../database/leases/lease.ts';
 import { databaseLimits } from '../../database/limits.ts';
-import { singleStatement } from '../../database/single-statement.ts';
+import { singleStatement } from '../../database/session/single-statement.ts';
 import { BackgroundTask } from '../../host/background-task.ts';
 import type { Database } from '../../host/database.ts';
 import type { Host } from '../../host/host.ts';

@@ -1,5 +1,5 @@
-import { singleStatement } from '../../database/single-statement.ts';
-import { sql } from '../../database/sql.ts';
+import { singleStatement } from '../../database/session/single-statement.ts';
+import { sql } from '../../database/statements/sql.ts';
 import type { Database, SqlSession } from '../../host/database.ts';
 import type { Host } from '../../host/host.ts';
 import type { Telemetry } from '../../telemetry/telemetry.ts';

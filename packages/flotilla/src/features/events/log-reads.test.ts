@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { migrate } from '../../database/migrate.ts';
+import { migrate } from '../../database/migrations/migrate.ts';
 import { nodeHost } from '../../node/node-host.ts';
 import { appendEvents } from './append.ts';
 import { alignCursor } from './backfill.ts';

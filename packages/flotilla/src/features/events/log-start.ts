@@ -2,8 +2,8 @@
 // record that: `deleted` has the position of the newest deleted event, and `oldest` that of the oldest event at that
 // time; both are 0 for none. Their reader `/log` is not the name of any service, and they keep no events.
 
-import type { Migration } from '../../database/migration.ts';
-import { type Sql, sql } from '../../database/sql.ts';
+import type { Migration } from '../../database/migrations/migration.ts';
+import { type Sql, sql } from '../../database/statements/sql.ts';
 import type { SqlSession } from '../../host/database.ts';
 import { deleteEpochsBefore } from './epoch-table.ts';
 

@@ -1,8 +1,8 @@
 import { base64url } from '../../context/base64url.ts';
 import type { Context } from '../../context/context.ts';
 import { givenId } from '../../context/tenant-ids.ts';
-import type { Rewind } from '../../database/savepoints.ts';
-import type { TenantIds } from '../../database/tenant-ids.ts';
+import type { TenantIds } from '../../database/migrations/tenant-ids.ts';
+import type { Rewind } from '../../database/session/savepoints.ts';
 import type { Cryptography } from '../../host/cryptography.ts';
 import type { SqlSession } from '../../host/database.ts';
 import { type Appended, appendEvents, positioned } from './append.ts';

@@ -1,7 +1,7 @@
 import { lastingAddress } from '../../context/identity.ts';
 import type { LoggedType } from '../../contract/compile-events.ts';
-import { singleStatement } from '../../database/single-statement.ts';
-import { list, type Sql, sql } from '../../database/sql.ts';
+import { singleStatement } from '../../database/session/single-statement.ts';
+import { list, type Sql, sql } from '../../database/statements/sql.ts';
 import type { SqlRow, SqlSession, Transactions } from '../../host/database.ts';
 import { eventLimits } from './limits.ts';
 import { deleteUntil } from './log-start.ts';

@@ -1,7 +1,7 @@
 import type { Context } from '../../context/context.ts';
-import { issue } from '../../database/issue.ts';
-import { setBased } from '../../database/set-based.ts';
-import { sql } from '../../database/sql.ts';
+import { issue } from '../../database/session/issue.ts';
+import { setBased } from '../../database/statements/set-based.ts';
+import { sql } from '../../database/statements/sql.ts';
 import type { SqlSession } from '../../host/database.ts';
 import { eraseResults, type RecordKey } from '../../work/idempotency-store.ts';
 import { destroySecret, erasedSecret, readSecrets } from './personal-fields.ts';

@@ -1,4 +1,4 @@
-import type { Migration, PlatformMigration } from '../../database/migration.ts';
+import type { Migration, PlatformMigration } from '../../database/migrations/migration.ts';
 import { epochsMigration } from './epoch-table.ts';
 import { identityMigration } from './identity-migration.ts';
 import { logStartMigration } from './log-start.ts';

@@ -1,5 +1,5 @@
-import { setBased } from '../../database/set-based.ts';
-import { list, type Sql, sql } from '../../database/sql.ts';
+import { setBased } from '../../database/statements/set-based.ts';
+import { list, type Sql, sql } from '../../database/statements/sql.ts';
 import type { SqlRow, SqlSession } from '../../host/database.ts';
 import { columns, isOneOf, readEventsOfKey, type StoredEvent, toEvent } from './log.ts';
 import { keyHash, mayBeInShare, type Share } from './shares.ts';

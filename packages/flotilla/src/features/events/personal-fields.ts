@@ -1,6 +1,6 @@
 import { base64url } from '../../context/base64url.ts';
 import type { PersonalFields } from '../../contract/definition.ts';
-import { list, sql } from '../../database/sql.ts';
+import { list, sql } from '../../database/statements/sql.ts';
 import type { Cryptography } from '../../host/cryptography.ts';
 import type { SqlSession } from '../../host/database.ts';
 import { eventLimits } from './limits.ts';

@@ -1,7 +1,11 @@
 import { type Owner, storedId, tenantRequired } from '../../context/tenant-ids.ts';
 import type { LoggedType } from '../../contract/compile-events.ts';
-import { sql } from '../../database/sql.ts';
-import { type IdKind, isOfAnyTenant, type TenantIds } from '../../database/tenant-ids.ts';
+import {
+	type IdKind,
+	isOfAnyTenant,
+	type TenantIds,
+} from '../../database/migrations/tenant-ids.ts';
+import { sql } from '../../database/statements/sql.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { SqlSession } from '../../host/database.ts';
 import { erasedSecret } from './personal-fields.ts';

@@ -2,7 +2,7 @@ import { reportFailure } from '../../admin/failed-work.ts';
 import { sleep } from '../../call/sleep.ts';
 import { lastingAddress } from '../../context/identity.ts';
 import { databaseLimits } from '../../database/limits.ts';
-import { singleStatement } from '../../database/single-statement.ts';
+import { singleStatement } from '../../database/session/single-statement.ts';
 import { errorText } from '../../errors/error-text.ts';
 import { BackgroundTask } from '../../host/background-task.ts';
 import type { Clock, Timer } from '../../host/clock.ts';

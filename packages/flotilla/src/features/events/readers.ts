@@ -1,7 +1,7 @@
 import { lastingAddress } from '../../context/identity.ts';
-import { issue } from '../../database/issue.ts';
-import { setBased } from '../../database/set-based.ts';
-import { list, type Sql, sql } from '../../database/sql.ts';
+import { issue } from '../../database/session/issue.ts';
+import { setBased } from '../../database/statements/set-based.ts';
+import { list, type Sql, sql } from '../../database/statements/sql.ts';
 import type { SqlRow, SqlSession } from '../../host/database.ts';
 import type { RetryPolicies } from './event-messages.ts';
 import { eventLimits } from './limits.ts';

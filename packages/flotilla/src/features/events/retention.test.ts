@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { ManualClock } from '../../call/testing-manual-clock.ts';
 import { databaseLimits } from '../../database/limits.ts';
-import { migrate } from '../../database/migrate.ts';
+import { migrate } from '../../database/migrations/migrate.ts';
 import { defaultLimits } from '../../limits.ts';
 import { nodeHost } from '../../node/node-host.ts';
 import { Telemetry } from '../../telemetry/telemetry.ts';

@@ -1,4 +1,4 @@
-import { ExpiryClock } from '../../database/expiry-clock.ts';
+import { ExpiryClock } from '../../database/clocks/expiry-clock.ts';
 import { BackgroundTask } from '../../host/background-task.ts';
 import type { Clock } from '../../host/clock.ts';
 import type { Database } from '../../host/database.ts';

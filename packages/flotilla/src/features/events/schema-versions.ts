@@ -1,6 +1,6 @@
 import type { LoggedType } from '../../contract/compile-events.ts';
 import { schemaVersionOf } from '../../contract/upcast.ts';
-import { sql } from '../../database/sql.ts';
+import { sql } from '../../database/statements/sql.ts';
 import type { ErrorCode } from '../../errors/error-table.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { Database, SqlSession } from '../../host/database.ts';

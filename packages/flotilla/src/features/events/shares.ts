@@ -8,8 +8,8 @@
 
 import { givenId } from '../../context/tenant-ids.ts';
 import { fnv1a } from '../../contract/fnv1a.ts';
-import { issue } from '../../database/issue.ts';
-import { type Sql, sql } from '../../database/sql.ts';
+import { issue } from '../../database/session/issue.ts';
+import { type Sql, sql } from '../../database/statements/sql.ts';
 import type { SqlSession } from '../../host/database.ts';
 
 /** The keys whose hash leaves the remainder `index` when it is divided by `count`. */

@@ -1,8 +1,8 @@
 // A service may subscribe to an event later than its emitter begins to emit it, as in a rollout. A start point
 // records where in the log such a subscription begins. `backfill.ts` delivers what the cursor has passed since.
-import { issue } from '../../database/issue.ts';
-import { setBased } from '../../database/set-based.ts';
-import { list, type Sql, sql } from '../../database/sql.ts';
+import { issue } from '../../database/session/issue.ts';
+import { setBased } from '../../database/statements/set-based.ts';
+import { list, type Sql, sql } from '../../database/statements/sql.ts';
 import type { SqlSession } from '../../host/database.ts';
 import { eventLimits } from './limits.ts';
 import { newestPosition } from './log.ts';

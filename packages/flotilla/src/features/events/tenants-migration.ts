@@ -1,9 +1,9 @@
-import type { Migration } from '../../database/migration.ts';
-import { storedIdInSql, tenantInSql } from '../../database/tenant-ids.ts';
+import type { Migration } from '../../database/migrations/migration.ts';
+import { storedIdInSql, tenantInSql } from '../../database/migrations/tenant-ids.ts';
 import type { Dialect } from '../../host/database.ts';
 
 /**
- * Streams and persons keep their ids, and are listed with their tenants: see `database/tenant-ids.ts`. Ordering keys get their
+ * Streams and persons keep their ids, and are listed with their tenants: see `database/migrations/tenant-ids.ts`. Ordering keys get their
  * tenant, which no hash covers. The events of a stream keep one key, and so do those without a tenant and those of the only
  * tenant that has used their key. A parked key is parked for each of its tenants.
  */

@@ -16,8 +16,8 @@ import {
 	whether,
 } from '../../admin/filter-conditions.ts';
 import type { Listing, Pager } from '../../admin/page.ts';
-import { list, type Sql, sql } from '../../database/sql.ts';
-import { isOfAnyTenant } from '../../database/tenant-ids.ts';
+import { isOfAnyTenant } from '../../database/migrations/tenant-ids.ts';
+import { list, type Sql, sql } from '../../database/statements/sql.ts';
 import type { SqlRow, SqlSession } from '../../host/database.ts';
 import { commandOfRow } from '../../service/stored-commands.ts';
 import {

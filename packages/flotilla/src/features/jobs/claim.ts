@@ -1,6 +1,6 @@
 import type { LaneOptions } from '../../contract/definition.ts';
-import { issue } from '../../database/issue.ts';
-import { list, type Sql, sql } from '../../database/sql.ts';
+import { issue } from '../../database/session/issue.ts';
+import { list, type Sql, sql } from '../../database/statements/sql.ts';
 import type { Dialect, SqlRow, SqlSession } from '../../host/database.ts';
 import type { Job } from './job.ts';
 import { isAwaiting, isInLine, jobColumns, priorities, skipLocked, toJob } from './job-rows.ts';

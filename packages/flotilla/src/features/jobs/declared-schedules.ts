@@ -1,4 +1,4 @@
-import { list, sql } from '../../database/sql.ts';
+import { list, sql } from '../../database/statements/sql.ts';
 import type { Clock } from '../../host/clock.ts';
 import type { Database, SqlSession } from '../../host/database.ts';
 import { jobLimits } from './limits.ts';

@@ -1,5 +1,5 @@
-import { issue } from '../../database/issue.ts';
-import { list, type Sql, sql } from '../../database/sql.ts';
+import { issue } from '../../database/session/issue.ts';
+import { list, type Sql, sql } from '../../database/statements/sql.ts';
 import type { SqlRow, SqlSession } from '../../host/database.ts';
 import type { Worker } from './claim.ts';
 import { handOver, runColumns } from './handover.ts';

@@ -1,10 +1,10 @@
 import { CallContext } from '../../call/call-context.ts';
 import type { Context } from '../../context/context.ts';
 import { commandsByNeed } from '../../contract/commands-by-name.ts';
-import { reported } from '../../database/reported.ts';
-import type { Nesting, Rewind } from '../../database/savepoints.ts';
-import { sharedNow } from '../../database/shared-clock.ts';
-import { sql } from '../../database/sql.ts';
+import { sharedNow } from '../../database/clocks/shared-clock.ts';
+import { reported } from '../../database/session/reported.ts';
+import type { Nesting, Rewind } from '../../database/session/savepoints.ts';
+import { sql } from '../../database/statements/sql.ts';
 import type { Database, SqlRow, SqlSession } from '../../host/database.ts';
 import type { Host } from '../../host/host.ts';
 import type { Limits } from '../../limits.ts';

@@ -1,4 +1,4 @@
-import { type Sql, type SqlParameter, sql } from '../../database/sql.ts';
+import { type Sql, type SqlParameter, sql } from '../../database/statements/sql.ts';
 import type { SqlRow, SqlSession } from '../../host/database.ts';
 import { type Opening, openingColumns, openingOf } from './job-rows.ts';
 

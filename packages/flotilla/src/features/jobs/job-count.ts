@@ -1,4 +1,4 @@
-import { sharedNow } from '../../database/shared-clock.ts';
+import { sharedNow } from '../../database/clocks/shared-clock.ts';
 import type { Clock } from '../../host/clock.ts';
 import type { Database } from '../../host/database.ts';
 import type { Limits } from '../../limits.ts';

@@ -6,7 +6,7 @@ import { test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import { ManualClock } from '../../call/testing-manual-clock.ts';
 import { contract } from '../../contract/contract.ts';
-import { type Sql, sql } from '../../database/sql.ts';
+import { type Sql, sql } from '../../database/statements/sql.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { Database, Databases } from '../../host/database.ts';
 import { nodeHost } from '../../node/node-host.ts';

@@ -1,9 +1,9 @@
 import { sleep } from '../../call/sleep.ts';
 import { uuidV7 } from '../../context/identifiers.ts';
-import { type Lease, privateLease } from '../../database/lease.ts';
+import { sharedNow } from '../../database/clocks/shared-clock.ts';
+import { type Lease, privateLease } from '../../database/leases/lease.ts';
 import { databaseLimits } from '../../database/limits.ts';
-import { sharedNow } from '../../database/shared-clock.ts';
-import { sql } from '../../database/sql.ts';
+import { sql } from '../../database/statements/sql.ts';
 import { BackgroundTask } from '../../host/background-task.ts';
 import type { Clock } from '../../host/clock.ts';
 import type { Database } from '../../host/database.ts';

@@ -1,4 +1,4 @@
-import { sql } from '../../database/sql.ts';
+import { sql } from '../../database/statements/sql.ts';
 import type { SqlRow, SqlSession } from '../../host/database.ts';
 import type { CancelledJob } from '../../service/job-keys.ts';
 import { runColumns } from './handover.ts';

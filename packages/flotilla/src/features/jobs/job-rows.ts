@@ -1,6 +1,6 @@
 import type { Priority } from '../../context/context.ts';
 import type { WorkOrigin } from '../../context/identity.ts';
-import { type Sql, sql } from '../../database/sql.ts';
+import { type Sql, sql } from '../../database/statements/sql.ts';
 import type { Dialect, SqlRow } from '../../host/database.ts';
 import type { Job } from './job.ts';
 

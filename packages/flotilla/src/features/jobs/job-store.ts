@@ -1,8 +1,8 @@
-import { batched, rowSource } from '../../database/batched-rows.ts';
-import { issue } from '../../database/issue.ts';
-import { setBased } from '../../database/set-based.ts';
-import { serverNow } from '../../database/shared-clock.ts';
-import { type Sql, sql } from '../../database/sql.ts';
+import { serverNow } from '../../database/clocks/shared-clock.ts';
+import { batched, rowSource } from '../../database/rows/batched-rows.ts';
+import { issue } from '../../database/session/issue.ts';
+import { setBased } from '../../database/statements/set-based.ts';
+import { type Sql, sql } from '../../database/statements/sql.ts';
 import type { BatchKind, SqlSession } from '../../host/database.ts';
 import { longestRetryDelayMs, storablePolicy } from '../../work/retry-policy.ts';
 import type { NewJob } from './job.ts';

@@ -1,4 +1,4 @@
-import { list, type Sql, sql } from '../../database/sql.ts';
+import { list, type Sql, sql } from '../../database/statements/sql.ts';
 import type { Dialect, SqlSession } from '../../host/database.ts';
 import type { Job, NewJob } from './job.ts';
 import { type Opening, openingColumns, openingOf, skipLocked } from './job-rows.ts';

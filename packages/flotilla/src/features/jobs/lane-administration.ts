@@ -3,7 +3,7 @@ import { type AdministeredQueue, changeQueue, readQueue } from '../../admin/admi
 import { lastingAddress } from '../../context/identity.ts';
 import type { Operation } from '../../contract/compile-operations.ts';
 import type { LaneOptions } from '../../contract/definition.ts';
-import { sql } from '../../database/sql.ts';
+import { sql } from '../../database/statements/sql.ts';
 import type { SqlSession } from '../../host/database.ts';
 import { laneName, laneNameOf } from './lane-overrides.ts';
 import { isLimited } from './lanes.ts';

@@ -1,5 +1,5 @@
-import { issue } from '../../database/issue.ts';
-import { type Sql, sql } from '../../database/sql.ts';
+import { issue } from '../../database/session/issue.ts';
+import { type Sql, sql } from '../../database/statements/sql.ts';
 import type { Dialect, SqlSession } from '../../host/database.ts';
 import { type ClaimRequest, hasConcurrency } from './lanes.ts';
 import { jobLimits } from './limits.ts';

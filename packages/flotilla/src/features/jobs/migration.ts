@@ -1,6 +1,6 @@
-import { inEachDialect, lastingSql, versionSql } from '../../database/address-sql.ts';
-import type { Migration } from '../../database/migration.ts';
-import { storedIdInSql, tenantInSql } from '../../database/tenant-ids.ts';
+import { inEachDialect, lastingSql, versionSql } from '../../database/migrations/address-sql.ts';
+import type { Migration } from '../../database/migrations/migration.ts';
+import { storedIdInSql, tenantInSql } from '../../database/migrations/tenant-ids.ts';
 import type { Dialect } from '../../host/database.ts';
 
 /**

@@ -1,7 +1,7 @@
-import { GrantWatcher } from '../../database/grant-watcher.ts';
+import { sharedNow } from '../../database/clocks/shared-clock.ts';
+import { GrantWatcher } from '../../database/leases/grant-watcher.ts';
 import { databaseLimits } from '../../database/limits.ts';
-import { sharedNow } from '../../database/shared-clock.ts';
-import { singleStatement } from '../../database/single-statement.ts';
+import { singleStatement } from '../../database/session/single-statement.ts';
 import type { Clock } from '../../host/clock.ts';
 import type { Database } from '../../host/database.ts';
 import { DeclaredSchedules } from './declared-schedules.ts';

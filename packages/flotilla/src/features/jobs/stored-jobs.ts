@@ -1,5 +1,5 @@
 import { upcastInput } from '../../call/sent-input.ts';
-import { sql } from '../../database/sql.ts';
+import { sql } from '../../database/statements/sql.ts';
 import type { SqlSession } from '../../host/database.ts';
 import type { StoredCommands } from '../../service/stored-commands.ts';
 import { commandOfRow } from '../../service/stored-commands.ts';

@@ -1,4 +1,4 @@
-import { type Sql, sql } from '../../database/sql.ts';
+import { type Sql, sql } from '../../database/statements/sql.ts';
 import type { SqlRow, SqlSession } from '../../host/database.ts';
 import {
 	allOf,

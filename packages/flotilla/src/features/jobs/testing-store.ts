@@ -1,9 +1,9 @@
 import { DatabaseSync } from 'node:sqlite';
 import { callHandler } from '../../admin/testing-handlers.ts';
 import type { LaneOptions } from '../../contract/definition.ts';
-import { withoutConcurrently } from '../../database/portable-sql.ts';
-import { sql } from '../../database/sql.ts';
 import { SqliteDatabase } from '../../database/sqlite/sqlite-database.ts';
+import { withoutConcurrently } from '../../database/statements/portable-sql.ts';
+import { sql } from '../../database/statements/sql.ts';
 import type { SqlSession } from '../../host/database.ts';
 import { endOfTurn } from '../../node/end-of-turn.ts';
 import { nodeHost } from '../../node/node-host.ts';

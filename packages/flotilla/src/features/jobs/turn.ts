@@ -1,4 +1,4 @@
-import { sql } from '../../database/sql.ts';
+import { sql } from '../../database/statements/sql.ts';
 import type { SqlSession } from '../../host/database.ts';
 import { claimAwaiting, claimJobs, type Worker } from './claim.ts';
 import { type Ending, recordEndings, recordProgress, releaseUnstarted } from './endings.ts';

@@ -1,8 +1,8 @@
 import { CallContext } from '../../call/call-context.ts';
 import type { Context } from '../../context/context.ts';
-import { reported } from '../../database/reported.ts';
-import type { Nesting, Rewind } from '../../database/savepoints.ts';
-import { type Sql, sql } from '../../database/sql.ts';
+import { reported } from '../../database/session/reported.ts';
+import type { Nesting, Rewind } from '../../database/session/savepoints.ts';
+import { type Sql, sql } from '../../database/statements/sql.ts';
 import type { Database, SqlSession } from '../../host/database.ts';
 import type { Host } from '../../host/host.ts';
 import type { LockClaim } from '../../host/lock-store.ts';

@@ -1,4 +1,4 @@
-import type { Migration } from '../../database/migration.ts';
+import type { Migration } from '../../database/migrations/migration.ts';
 
 /**
  * A claim of a lock is a lease with a place in a queue. Tokens come from a fixed number of counters, so a lock that nobody

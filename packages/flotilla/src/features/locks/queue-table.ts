@@ -1,7 +1,7 @@
 import { givenId } from '../../context/tenant-ids.ts';
-import { type Grant, readGrants } from '../../database/lease-table.ts';
-import { singleStatement } from '../../database/single-statement.ts';
-import { type Sql, sql } from '../../database/sql.ts';
+import { type Grant, readGrants } from '../../database/leases/lease-table.ts';
+import { singleStatement } from '../../database/session/single-statement.ts';
+import { type Sql, sql } from '../../database/statements/sql.ts';
 import type { Database, SqlRow } from '../../host/database.ts';
 import {
 	decodeClaim,

@@ -1,5 +1,5 @@
-import { changeGrant, readGrants, releaseOf } from '../../database/lease-table.ts';
-import { sql } from '../../database/sql.ts';
+import { changeGrant, readGrants, releaseOf } from '../../database/leases/lease-table.ts';
+import { sql } from '../../database/statements/sql.ts';
 import type { Clock } from '../../host/clock.ts';
 import type { Database } from '../../host/database.ts';
 import type { LockClaim, LockQueues, LockTicket } from '../../host/lock-store.ts';

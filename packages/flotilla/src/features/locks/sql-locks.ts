@@ -5,8 +5,8 @@ import {
 	observeGrant,
 	releaseOf,
 	renewalOf,
-} from '../../database/lease-table.ts';
-import { type Sql, sql } from '../../database/sql.ts';
+} from '../../database/leases/lease-table.ts';
+import { type Sql, sql } from '../../database/statements/sql.ts';
 import type { Clock } from '../../host/clock.ts';
 import type { Database, SqlRow } from '../../host/database.ts';
 import { hostLimits } from '../../host/limits.ts';

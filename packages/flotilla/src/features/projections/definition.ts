@@ -1,6 +1,6 @@
 import type { EventType } from '../../contract/compile-events.ts';
-import type { Writer } from '../../database/session.ts';
-import type { Sql } from '../../database/sql.ts';
+import type { Writer } from '../../database/session/session.ts';
+import type { Sql } from '../../database/statements/sql.ts';
 import type { DataOf, EventsOf } from '../../service/event-stream.ts';
 import type { AnyProjection, Service } from '../../service/service.ts';
 import type { Needs } from '../../service/transaction.ts';

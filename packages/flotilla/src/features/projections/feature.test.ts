@@ -4,7 +4,7 @@ import { setImmediate as turn } from 'node:timers/promises';
 import { z } from 'zod';
 import { advancing } from '../../call/testing-advancing.ts';
 import { contract } from '../../contract/contract.ts';
-import { type Sql, sql } from '../../database/sql.ts';
+import { type Sql, sql } from '../../database/statements/sql.ts';
 import { defaultLimits } from '../../limits.ts';
 import { Notes, TestedNotes } from '../event-streaming/testing-notes.ts';
 import { eventLimits } from '../events/limits.ts';

@@ -3,7 +3,7 @@ import { mkdtempDisposable } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { migrate } from '../../database/migrate.ts';
+import { migrate } from '../../database/migrations/migrate.ts';
 import { nodeHost } from '../../node/node-host.ts';
 import { Notes } from '../event-streaming/testing-notes.ts';
 import { GenerationStore } from './generation-store.ts';

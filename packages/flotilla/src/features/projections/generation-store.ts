@@ -1,6 +1,6 @@
-import { sharedNow } from '../../database/shared-clock.ts';
-import { singleStatement } from '../../database/single-statement.ts';
-import { type Sql, sql } from '../../database/sql.ts';
+import { sharedNow } from '../../database/clocks/shared-clock.ts';
+import { singleStatement } from '../../database/session/single-statement.ts';
+import { type Sql, sql } from '../../database/statements/sql.ts';
 import type { Clock } from '../../host/clock.ts';
 import type { Database, ScriptSession, SqlRow, SqlSession } from '../../host/database.ts';
 import type { Projection } from './definition.ts';

@@ -1,4 +1,4 @@
-import type { Migration } from '../../database/migration.ts';
+import type { Migration } from '../../database/migrations/migration.ts';
 
 /** The generations of projections. Earlier releases created this table outside of a migration. */
 export const projectionsMigration: Migration = {

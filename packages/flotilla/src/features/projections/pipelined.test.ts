@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Handles } from '../../database/handles.ts';
+import { Handles } from '../../database/session/handles.ts';
 import { defaultLimits } from '../../limits.ts';
 import { pipelined } from './pipelined.ts';
 

@@ -1,4 +1,4 @@
-import type { Writer } from '../../database/session.ts';
+import type { Writer } from '../../database/session/session.ts';
 
 /**
  * Runs steps one after another. A step that returns the promise of its `t.run` has nothing left to do, so the next one

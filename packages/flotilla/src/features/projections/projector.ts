@@ -1,4 +1,4 @@
-import { type Lease, onDemandLease } from '../../database/lease.ts';
+import { type Lease, onDemandLease } from '../../database/leases/lease.ts';
 import { databaseLimits } from '../../database/limits.ts';
 import { BackgroundTask } from '../../host/background-task.ts';
 import type { Gauge } from '../../telemetry/series.ts';

@@ -1,5 +1,5 @@
 import type { Logger } from '../../call/logger.ts';
-import type { Handles } from '../../database/handles.ts';
+import type { Handles } from '../../database/session/handles.ts';
 import type { Host } from '../../host/host.ts';
 import type { Limits } from '../../limits.ts';
 import type { Telemetry } from '../../telemetry/telemetry.ts';

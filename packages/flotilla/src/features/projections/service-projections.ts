@@ -1,5 +1,5 @@
 import { databaseLimits } from '../../database/limits.ts';
-import { portabilityProblem } from '../../database/portable-sql.ts';
+import { portabilityProblem } from '../../database/statements/portable-sql.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { BackgroundTask } from '../../host/background-task.ts';
 import type { FeatureParts } from '../../service/feature.ts';

@@ -1,4 +1,4 @@
-import { type Sql, sql } from '../../database/sql.ts';
+import { type Sql, sql } from '../../database/statements/sql.ts';
 import { codeOf } from '../../sql/lexer.ts';
 import { replaced } from '../../sql/script.ts';
 import { isSyntax } from '../../sql/tokens.ts';

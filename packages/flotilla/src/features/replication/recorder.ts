@@ -1,10 +1,10 @@
-import { isSetBased } from '../../database/set-based.ts';
 import type {
 	ChangesetConnection,
 	SqliteConnection,
 	SqliteStatement,
 	SqliteValue,
 } from '../../database/sqlite/sqlite-connection.ts';
+import { isSetBased } from '../../database/statements/set-based.ts';
 import { nameAfter, statementsIn } from '../../sql/ddl.ts';
 import { firstWordOf } from '../../sql/describe.ts';
 import { codeOf, type Token } from '../../sql/lexer.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync, rmSync } from 'node:fs';
 import { after, before, describe, test } from 'node:test';
-import { migrate } from '../../database/migrate.ts';
+import { migrate } from '../../database/migrations/migrate.ts';
 import type { Database } from '../../host/database.ts';
 import { nodeHost } from '../../node/node-host.ts';
 import { openSqliteWriter } from '../../node/sqlite-connection.ts';

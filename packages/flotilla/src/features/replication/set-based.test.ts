@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { migrate } from '../../database/migrate.ts';
-import { setBased } from '../../database/set-based.ts';
-import { identifier, type Sql, sql } from '../../database/sql.ts';
+import { migrate } from '../../database/migrations/migrate.ts';
+import { setBased } from '../../database/statements/set-based.ts';
+import { identifier, type Sql, sql } from '../../database/statements/sql.ts';
 import type { Database, SqlSession } from '../../host/database.ts';
 import { attemptsMigration, sweepAttempts } from '../../work/attempt-store.ts';
 import { idempotencyMigrations } from '../../work/idempotency-migrations.ts';

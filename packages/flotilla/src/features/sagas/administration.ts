@@ -20,7 +20,7 @@ import type { Listing, Pager } from '../../admin/page.ts';
 import type { ById } from '../../admin/schemas.ts';
 import { tenantOf } from '../../context/origin.ts';
 import { tenantOfId } from '../../context/tenant-ids.ts';
-import { list, sql } from '../../database/sql.ts';
+import { list, sql } from '../../database/statements/sql.ts';
 import type { SqlRow, SqlSession } from '../../host/database.ts';
 import { commandOfRow } from '../../service/stored-commands.ts';
 import { isEncrypted } from '../../work/result-cipher.ts';

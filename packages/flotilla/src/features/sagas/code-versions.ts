@@ -1,5 +1,5 @@
-import { sharedNow } from '../../database/shared-clock.ts';
-import { sql } from '../../database/sql.ts';
+import { sharedNow } from '../../database/clocks/shared-clock.ts';
+import { sql } from '../../database/statements/sql.ts';
 import type { Clock } from '../../host/clock.ts';
 import type { Database } from '../../host/database.ts';
 import type { FeatureParts } from '../../service/feature.ts';

@@ -10,7 +10,7 @@ import { advancing } from '../../call/testing-advancing.ts';
 import { ManualClock } from '../../call/testing-manual-clock.ts';
 import type { Client } from '../../contract/client.ts';
 import { contract } from '../../contract/contract.ts';
-import { sql } from '../../database/sql.ts';
+import { sql } from '../../database/statements/sql.ts';
 import type { Database } from '../../host/database.ts';
 import { defaultLimits } from '../../limits.ts';
 import { nodeHost } from '../../node/node-host.ts';

@@ -1,6 +1,6 @@
 // The changes that operators, transactions and parents make to sagas. Each takes at most 1_000 ids, and returns those that it has changed.
 
-import { list, type Sql, sql } from '../../database/sql.ts';
+import { list, type Sql, sql } from '../../database/statements/sql.ts';
 import { terminated } from '../../errors/recorded-errors.ts';
 import type { SqlSession } from '../../host/database.ts';
 import type { Rejection } from './saga.ts';

@@ -1,5 +1,5 @@
 import { fnv1a } from '../../contract/fnv1a.ts';
-import { byteBatches } from '../../database/byte-batches.ts';
+import { byteBatches } from '../../database/rows/byte-batches.ts';
 import { defaultLimits, type Limits } from '../../limits.ts';
 
 /** A step of a run, as its journal knows it. */

@@ -1,6 +1,11 @@
-import { inEachDialect, lastingSql, positionSql, versionSql } from '../../database/address-sql.ts';
-import type { Migration } from '../../database/migration.ts';
-import { tenantInSql } from '../../database/tenant-ids.ts';
+import {
+	inEachDialect,
+	lastingSql,
+	positionSql,
+	versionSql,
+} from '../../database/migrations/address-sql.ts';
+import type { Migration } from '../../database/migrations/migration.ts';
+import { tenantInSql } from '../../database/migrations/tenant-ids.ts';
 import type { Dialect } from '../../host/database.ts';
 
 /**
@@ -141,7 +146,7 @@ alter table flotilla_saga_steps add column code_digest bigint;
 `,
 };
 
-/** Sagas keep their ids, from which the keys of their steps are made. See `database/tenant-ids.ts`. */
+/** Sagas keep their ids, from which the keys of their steps are made. See `database/migrations/tenant-ids.ts`. */
 const tenantIds: Migration = {
 	name: 'flotilla-0061-sagas-of-tenants',
 	compatible: false,

@@ -1,6 +1,6 @@
 import type { Logger } from '../../call/logger.ts';
-import { separateReads } from '../../database/single-statement.ts';
-import { type Sql, sql } from '../../database/sql.ts';
+import { separateReads } from '../../database/session/single-statement.ts';
+import { type Sql, sql } from '../../database/statements/sql.ts';
 import type { Clock } from '../../host/clock.ts';
 import type { Database, SqlSession } from '../../host/database.ts';
 import type { Gauge } from '../../telemetry/series.ts';

@@ -1,5 +1,5 @@
-import { sql } from '../../database/sql.ts';
-import type { IdKind } from '../../database/tenant-ids.ts';
+import type { IdKind } from '../../database/migrations/tenant-ids.ts';
+import { sql } from '../../database/statements/sql.ts';
 import type { SqlSession } from '../../host/database.ts';
 import type { Writes } from './saga-store.ts';
 

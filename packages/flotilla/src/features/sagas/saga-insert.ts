@@ -1,7 +1,7 @@
 import { lastingAddress, versionIn } from '../../context/identity.ts';
-import { batched, rowSource } from '../../database/batched-rows.ts';
-import { serverNow } from '../../database/shared-clock.ts';
-import { type Sql, sql } from '../../database/sql.ts';
+import { serverNow } from '../../database/clocks/shared-clock.ts';
+import { batched, rowSource } from '../../database/rows/batched-rows.ts';
+import { type Sql, sql } from '../../database/statements/sql.ts';
 import type { BatchKind } from '../../host/database.ts';
 import type { OwnedSaga, Writes } from './saga-store.ts';
 

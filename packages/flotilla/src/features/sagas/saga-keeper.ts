@@ -1,6 +1,6 @@
 import type { Logger } from '../../call/logger.ts';
+import { sharedNow } from '../../database/clocks/shared-clock.ts';
 import { databaseLimits } from '../../database/limits.ts';
-import { sharedNow } from '../../database/shared-clock.ts';
 import { BackgroundTask } from '../../host/background-task.ts';
 import type { Clock } from '../../host/clock.ts';
 import type { Database } from '../../host/database.ts';

@@ -1,7 +1,7 @@
-import { GrantWatcher } from '../../database/grant-watcher.ts';
-import { Lease } from '../../database/lease.ts';
-import { readGrants } from '../../database/lease-table.ts';
-import { sql } from '../../database/sql.ts';
+import { GrantWatcher } from '../../database/leases/grant-watcher.ts';
+import { Lease } from '../../database/leases/lease.ts';
+import { readGrants } from '../../database/leases/lease-table.ts';
+import { sql } from '../../database/statements/sql.ts';
 import type { Clock } from '../../host/clock.ts';
 import type { Database } from '../../host/database.ts';
 

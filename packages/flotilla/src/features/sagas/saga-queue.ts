@@ -1,5 +1,5 @@
-import { setBased } from '../../database/set-based.ts';
-import { list, type Sql, sql } from '../../database/sql.ts';
+import { setBased } from '../../database/statements/set-based.ts';
+import { list, type Sql, sql } from '../../database/statements/sql.ts';
 import type { SqlSession } from '../../host/database.ts';
 import type { Lane } from './places.ts';
 import { type StoredSaga, toSaga, withJournals } from './saga-store.ts';

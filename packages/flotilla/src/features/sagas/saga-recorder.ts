@@ -1,9 +1,9 @@
 import { reportFailure } from '../../admin/failed-work.ts';
 import { stackOf } from '../../call/failure.ts';
 import { runInContext } from '../../context/current.ts';
-import { runTag } from '../../database/reading.ts';
-import { sharedNow } from '../../database/shared-clock.ts';
-import type { Sql } from '../../database/sql.ts';
+import { sharedNow } from '../../database/clocks/shared-clock.ts';
+import { runTag } from '../../database/session/reading.ts';
+import type { Sql } from '../../database/statements/sql.ts';
 import { storableText, stringOf } from '../../errors/error-text.ts';
 import type { Database, SqlSession } from '../../host/database.ts';
 import type { Host } from '../../host/host.ts';

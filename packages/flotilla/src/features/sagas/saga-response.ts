@@ -2,7 +2,7 @@ import { digestOf } from '../../call/input-digest.ts';
 import { overlap, type StoredResponse, type VersionRange } from '../../call/operation-versions.ts';
 import { clientOrigin, identityOfWork, lastingAddress, traitsOf } from '../../context/identity.ts';
 import { readOrigin } from '../../context/origin.ts';
-import type { Sql } from '../../database/sql.ts';
+import type { Sql } from '../../database/statements/sql.ts';
 import type { Cryptography } from '../../host/cryptography.ts';
 import type { SqlSession } from '../../host/database.ts';
 import type { ServedVersions } from '../../service/served-versions.ts';

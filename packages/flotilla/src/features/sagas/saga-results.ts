@@ -6,7 +6,7 @@ import type { Operation } from '../../contract/compile-operations.ts';
 import { DeclaredError } from '../../contract/declared-error.ts';
 import { checkNow } from '../../contract/schema.ts';
 import { withoutSecrets } from '../../contract/secret-fields.ts';
-import { sql } from '../../database/sql.ts';
+import { sql } from '../../database/statements/sql.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { recordedError } from '../../errors/recorded-errors.ts';
 import type { Database, SqlSession } from '../../host/database.ts';

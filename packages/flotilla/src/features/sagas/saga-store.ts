@@ -1,10 +1,10 @@
 import type { VersionRange } from '../../call/operation-versions.ts';
 import type { WorkOrigin } from '../../context/identity.ts';
-import { batched, forKey, rowSource } from '../../database/batched-rows.ts';
-import type { Writer } from '../../database/session.ts';
-import { setBased } from '../../database/set-based.ts';
-import { serverNow } from '../../database/shared-clock.ts';
-import { list, type Sql, sql } from '../../database/sql.ts';
+import { serverNow } from '../../database/clocks/shared-clock.ts';
+import { batched, forKey, rowSource } from '../../database/rows/batched-rows.ts';
+import type { Writer } from '../../database/session/session.ts';
+import { setBased } from '../../database/statements/set-based.ts';
+import { list, type Sql, sql } from '../../database/statements/sql.ts';
 import { FlotillaError, isFlotillaError } from '../../errors/flotilla-error.ts';
 import type { BatchKind, SqlRow, SqlSession } from '../../host/database.ts';
 import { commandOfRow } from '../../service/stored-commands.ts';

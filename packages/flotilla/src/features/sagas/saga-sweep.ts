@@ -1,7 +1,7 @@
 import type { Logger } from '../../call/logger.ts';
-import { runTag } from '../../database/reading.ts';
-import { sharedNow } from '../../database/shared-clock.ts';
-import { list, sql } from '../../database/sql.ts';
+import { sharedNow } from '../../database/clocks/shared-clock.ts';
+import { runTag } from '../../database/session/reading.ts';
+import { list, sql } from '../../database/statements/sql.ts';
 import type { Clock } from '../../host/clock.ts';
 import type { Database } from '../../host/database.ts';
 import type { Limits } from '../../limits.ts';

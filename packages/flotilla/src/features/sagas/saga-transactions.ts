@@ -9,9 +9,9 @@ import {
 	tenantRequired,
 } from '../../context/tenant-ids.ts';
 import type { Operation } from '../../contract/compile-operations.ts';
-import type { Nesting, Rewind } from '../../database/savepoints.ts';
-import { sharedNow } from '../../database/shared-clock.ts';
-import type { TenantIds } from '../../database/tenant-ids.ts';
+import { sharedNow } from '../../database/clocks/shared-clock.ts';
+import type { TenantIds } from '../../database/migrations/tenant-ids.ts';
+import type { Nesting, Rewind } from '../../database/session/savepoints.ts';
 import { storableText } from '../../errors/error-text.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { Clock } from '../../host/clock.ts';

@@ -1,6 +1,6 @@
 // The states of sagas as operators see them, from the columns of `flotilla_sagas`.
 
-import { type Sql, sql } from '../../database/sql.ts';
+import { type Sql, sql } from '../../database/statements/sql.ts';
 import { completedOutcome } from './stored-names.ts';
 
 /** One of `sagaStates`. A `Rejection` begins with its `code` or its `reason`. */

@@ -1,5 +1,5 @@
 import { lastingAddress } from '../../context/identity.ts';
-import { list, type Sql, sql } from '../../database/sql.ts';
+import { list, type Sql, sql } from '../../database/statements/sql.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { Database, SqlSession } from '../../host/database.ts';
 import type { CodeVersions } from './code-versions.ts';

@@ -1,4 +1,4 @@
-import type { Migration } from '../../database/migration.ts';
+import type { Migration } from '../../database/migrations/migration.ts';
 
 const sessionTables: Migration = {
 	name: 'flotilla-sessions-0001',

@@ -1,4 +1,4 @@
-import type { Reader, Writer } from '../../database/session.ts';
+import type { Reader, Writer } from '../../database/session/session.ts';
 import type { PublicKey } from '../../host/cryptography.ts';
 
 /** The sessions of users, in the database of the service that signs them in. */

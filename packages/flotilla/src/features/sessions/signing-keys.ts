@@ -1,7 +1,7 @@
 import { base64url } from '../../context/base64url.ts';
 import type { Schema } from '../../contract/schema.ts';
 import { databaseLimits } from '../../database/limits.ts';
-import type { Reader, Writer } from '../../database/session.ts';
+import type { Reader, Writer } from '../../database/session/session.ts';
 import type { Cryptography } from '../../host/cryptography.ts';
 import type { Limits } from '../../limits.ts';
 import { columns } from './columns.ts';

@@ -1,7 +1,7 @@
-import type { Migration } from '../../database/migration.ts';
-import type { Writer } from '../../database/session.ts';
-import { setBased } from '../../database/set-based.ts';
-import { sql } from '../../database/sql.ts';
+import type { Migration } from '../../database/migrations/migration.ts';
+import type { Writer } from '../../database/session/session.ts';
+import { setBased } from '../../database/statements/set-based.ts';
+import { sql } from '../../database/statements/sql.ts';
 import type { Database, SqlSession } from '../../host/database.ts';
 import { formatLimits } from '../../host/format-limits.ts';
 import { commitLimits } from './limits.ts';

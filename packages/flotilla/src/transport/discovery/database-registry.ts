@@ -1,11 +1,11 @@
 import { uuidV7 } from '../../context/identifiers.ts';
-import { readGrants } from '../../database/lease-table.ts';
+import { readGrants } from '../../database/leases/lease-table.ts';
+import { isProbed, Membership } from '../../database/leases/membership.ts';
 import { databaseLimits } from '../../database/limits.ts';
-import { isProbed, Membership } from '../../database/membership.ts';
-import { migrate } from '../../database/migrate.ts';
-import type { Migration } from '../../database/migration.ts';
+import { migrate } from '../../database/migrations/migrate.ts';
+import type { Migration } from '../../database/migrations/migration.ts';
 import { REGISTRY_CONNECTIONS } from '../../database/server/connection-budget.ts';
-import { type Sql, sql } from '../../database/sql.ts';
+import { type Sql, sql } from '../../database/statements/sql.ts';
 import { BackgroundTask } from '../../host/background-task.ts';
 import type { Database, Databases, SqlRow } from '../../host/database.ts';
 import type { Host } from '../../host/host.ts';

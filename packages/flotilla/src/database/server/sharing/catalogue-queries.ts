@@ -3,7 +3,7 @@
 import type { SqlRow, SqlStatement } from '../../../host/database.ts';
 import type { Access } from '../../../sql/description.ts';
 import type { CodeForm } from '../../../sql/stored-code.ts';
-import { type Sql, sql } from '../../sql.ts';
+import { type Sql, sql } from '../../statements/sql.ts';
 import { type Hazard, SHAREABLE } from './hazards.ts';
 
 export type ObjectKind = 'relation' | 'function' | 'operator' | 'type' | 'schemas';

@@ -5,7 +5,7 @@ import {
 	type References,
 	type TableUse,
 } from '../../../sql/description.ts';
-import { isSqlArray } from '../../postgres-parameters.ts';
+import { isSqlArray } from '../../statements/postgres-parameters.ts';
 import type { CatalogueObject, ObjectName } from './catalogue-queries.ts';
 import { isKnownByName, isPlatformFunction, mayMeanNow, SHAREABLE } from './hazards.ts';
 import { isPlatformTable, type KnownObjects, type Obstacle, type Reach, reachOf } from './reach.ts';

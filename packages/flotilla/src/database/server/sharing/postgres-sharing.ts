@@ -1,7 +1,7 @@
 import type { Clock } from '../../../host/clock.ts';
 import type { SharingObstacle, SqlResult, SqlStatement } from '../../../host/database.ts';
 import { descriptionOf } from '../../../sql/describe.ts';
-import { excerpt } from '../../session-run.ts';
+import { excerpt } from '../../session/session-run.ts';
 import { Catalogue } from './catalogue.ts';
 import { ownTables, type Part, requireUnchanged } from './catalogue-queries.ts';
 import { hazardWords } from './hazards.ts';

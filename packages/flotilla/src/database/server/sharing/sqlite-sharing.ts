@@ -1,6 +1,6 @@
 import type { Clock } from '../../../host/clock.ts';
 import type { SharingObstacle, SqlResult, SqlStatement } from '../../../host/database.ts';
-import { sql } from '../../sql.ts';
+import { sql } from '../../statements/sql.ts';
 import { needsNoSchema, type Proof, RECHECK_AFTER_MS, type Sharing } from './sharing.ts';
 
 const findDeferred = sql`select 1 as found from sqlite_schema where sql like '%initially%deferred%' limit 1`;

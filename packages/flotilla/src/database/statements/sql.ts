@@ -1,0 +1,116 @@
+import type { SqlJson, SqlStatement, SqlValue } from '../../host/database.ts';
+import { combinedStrings } from './sql-templates.ts';
+
+/** A value for a statement. A `bigint`, a `Date` and an array need PostgreSQL. */
+export type ParameterValue = SqlValue | bigint | Date | readonly ParameterValue[];
+
+/** A parameter in `${}` of a statement: a value, or another piece of SQL. */
+export type SqlParameter = ParameterValue | undefined | Sql;
+
+/** JSON cannot contain symbols, so received data can never pass for a piece of SQL. */
+const brand: unique symbol = Symbol.for('flotilla.sql');
+
+/** A piece of SQL with its parameters: a whole statement or a part of one. */
+export interface Sql extends SqlStatement {
+	readonly [brand]: true;
+}
+
+class Piece implements Sql {
+	readonly [brand] = true as const;
+	readonly strings: readonly string[];
+	readonly values: readonly SqlValue[];
+
+	constructor(strings: readonly string[], values: readonly SqlValue[]) {
+		this.strings = strings;
+		this.values = values;
+	}
+}
+
+/**
+ * Makes a piece of SQL. Values become parameters, never text; other pieces are inserted.
+ *
+ * @example
+ * const byName = query === undefined ? sql`` : sql`where lower(name) like ${`%${query}%`}`;
+ * const rows = await t.all(Product)`select * from products ${byName} order by sku`;
+ */
+export function sql(strings: TemplateStringsArray, ...parameters: readonly SqlParameter[]): Sql {
+	return sqlOf(strings, parameters as SqlParameter[]);
+}
+
+/** Like `sql`, for a tag that has its parameters in an array. The result may keep that array. */
+export function sqlOf(strings: readonly string[], parameters: SqlParameter[]): Sql {
+	let count = 0;
+	let hasPieces = false;
+	for (let index = 0; index < parameters.length; index++) {
+		const parameter = parameters[index];
+		if (parameter === undefined) parameters[index] = null;
+		const isPiece = isSql(parameter);
+		hasPieces ||= isPiece;
+		count += isPiece ? parameter.values.length : 1;
+	}
+	if (!hasPieces) return new Piece(strings, parameters as SqlValue[]);
+	if (parameters.length === 1 && strings[0] === '' && strings[1] === '')
+		return parameters[0] as Sql;
+	const values = new Array<SqlValue>(count);
+	let at = 0;
+	const pieces = parameters.map((parameter) => {
+		if (!isSql(parameter)) {
+			values[at++] = parameter as SqlValue;
+			return undefined;
+		}
+		for (const value of parameter.values) values[at++] = value;
+		return parameter.strings;
+	});
+	return new Piece(combinedStrings(strings, pieces), values);
+}
+
+/**
+ * Makes a list of parameters for `in (${list(values)})`. An empty list matches nothing, also after
+ * `not in`.
+ *
+ * @param values At most 1_000.
+ */
+export function list(values: readonly ParameterValue[]): Sql {
+	if (values.length > 1_000) throw new TypeError('a list of SQL parameters holds at most 1000');
+	if (values.length === 0) return sql`null`;
+	const strings = listStrings[values.length] ?? ['', ...values.slice(1).map(() => ', '), ''];
+	listStrings[values.length] = strings;
+	return new Piece(strings, values as readonly SqlValue[]);
+}
+
+/** Cached by length, because lists of the same length are the same piece. */
+const listStrings: (readonly string[] | undefined)[] = [];
+
+/**
+ * Makes a piece of SQL that names a table or a column.
+ *
+ * @throws {TypeError} The name has other characters than small letters, digits and `_`.
+ */
+export function identifier(name: string): Sql {
+	if (!/^[a-z_][a-z0-9_]*$/.test(name)) {
+		throw new TypeError(`'${name}' cannot name a table or a column: use a-z, 0-9 and '_'.`);
+	}
+	return new Piece([`"${name}"`], []);
+}
+
+/**
+ * Makes a parameter for a JSON column, like `JSON.stringify`.
+ *
+ * @throws {TypeError} The value contains NaN, an infinity, a `Map` or a `Set`, which JSON would lose.
+ */
+export function json(value: unknown): SqlJson {
+	const text = JSON.stringify(value) ?? 'null';
+	// Each of them leaves one of these behind.
+	if (text.includes('null') || text.includes('{}')) JSON.stringify(value, rejectLost);
+	return { json: text };
+}
+
+function rejectLost(key: string, value: unknown): unknown {
+	const isCollection = value instanceof Map || value instanceof Set;
+	if (!isCollection && (typeof value !== 'number' || Number.isFinite(value))) return value;
+	throw new TypeError(`JSON cannot hold ${value}${key && `, at the key '${key}'`}.`);
+}
+
+function isSql(parameter: SqlParameter): parameter is Sql {
+	return typeof parameter === 'object' && parameter !== null && brand in parameter;
+}

@@ -11,7 +11,7 @@
 //   src/page/index.html      the entry. It names scripts and styles by relative paths and has none in
 //                            attributes, which the Content-Security-Policy of the gateway rejects
 //   src/page/**/*.tsx, *.ts  Preact and signals, which stand in devDependencies, as they are bundled
-//   src/page/**/*.test.ts    run by Node, so they import no `.tsx`; tests/browser has the others
+//   src/page/**/*.test.ts    run by Node, so they import no `.tsx`; tests/features/browser has the others
 //   src/index.ts             `export const directory: URL = new URL('../dist/page/', import.meta.url)`
 //   package.json             "files" without hidden ones: "!dist/**/.*"
 //   tsconfig.json            for Node, "include": ["src/*.ts"]

@@ -11,7 +11,7 @@ const parts = {
 		`${sim} --cores paxos --random --seeds 10000`,
 		`${sim} --cores pbft --random --seeds 2000`,
 	],
-	replicated: ['tests/behaviour/replicated.long.test.ts --services'],
+	replicated: ['tests/topologies/calls/replicated.long.test.ts --services'],
 	simulations: [`${sim} . --random --seeds 2000`],
 	states: ['tests/soak/states.ts'],
 	benchmarks: ['scripts/engines.mjs postgres -- node benchmarks/src/main.ts all --smoke'],
@@ -23,10 +23,12 @@ const parts = {
 		(name) => `${sim} examples/shop/app/src/${name}.sim.ts --engine postgres --random --seeds 10`,
 	),
 	sharing: [
-		'scripts/engines.mjs postgres -- env FLOTILLA_SEED=random node scripts/test.mjs --full tests/sharing/differential tests/sql/',
+		'scripts/engines.mjs postgres -- env FLOTILLA_SEED=random node scripts/test.mjs --full tests/features/databases/sharing/differential tests/features/databases/sql/',
 	],
 	orms: ['tests/soak/orms.ts'],
-	release: ['scripts/engines.mjs node-24 buildah release-tools -- node tests/release/rehearsal.ts'],
+	release: [
+		'scripts/engines.mjs node-24 buildah release-tools -- node tests/packaging/release/rehearsal.ts',
+	],
 	everything: ['scripts/engines.mjs postgres -- node tests/soak/everything.ts'],
 };
 

@@ -9,7 +9,7 @@ import type { Observation } from './harness/subject.ts';
 
 const main = fileURLToPath(new URL('./main.ts', import.meta.url));
 // `npm run soak -- benchmarks` runs the peers, and the forms without a budget. Without `--full`,
-// counts.engine.test.ts runs the full shop on PostgreSQL, and tests/crash/fleet.long.test.ts kills its processes.
+// counts.engine.test.ts runs the full shop on PostgreSQL, and tests/faults/crash/fleet.long.test.ts kills its processes.
 const forms = process.env.FLOTILLA_FULL ? ['shop'] : ['plain shop', 'built'];
 const ratios = whole.ratios.filter(({ name }) => forms.some((form) => name.includes(form)));
 const bench = withoutPeers(withBudgetsOnly(withSubjectsOf(ratios, whole)));

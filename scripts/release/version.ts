@@ -44,7 +44,7 @@ export function commitRelease(root: string): void {
 	const date = new Date().toISOString().slice(0, 10);
 	writeFileSync(join(root, 'CHANGELOG.md'), withRelease(changelog, { version, date, changes }));
 	removeNotices(root);
-	const freeze = [process.execPath, 'tests/storage/released/freeze.ts', version];
+	const freeze = [process.execPath, 'tests/upgrades/released/freeze.ts', version];
 	run(root, process.execPath, 'scripts/engines.mjs', 'postgres', '--', ...freeze);
 	run(root, 'git', 'add', '--all');
 	run(root, 'git', 'commit', '--quiet', '--message', `release: publish ${version}`);

@@ -8,7 +8,7 @@ const FILES_PER_SHARD = 20;
 const FENCES = 'scripts/doctest.ts';
 
 /** The files of `tests/` that `npm test` runs too. */
-export const SMOKE = ['tests/crash/kill-once.test.ts', 'tests/mutants/bank.test.ts'];
+export const SMOKE = ['tests/faults/crash/kill-once.test.ts', 'tests/mutants/bank.test.ts'];
 
 /** For each group: the timeout of one test, and the assumed duration of a file that was not recorded. */
 const GROUPS = {

@@ -34,7 +34,7 @@ test('`npm test` covers every package', () => {
 
 test('`npm test` kills a process, runs a simulation, and orders in the shop', () => {
 	const required = {
-		'tests/crash/kill-once.test.ts': /killTest\(/,
+		'tests/faults/crash/kill-once.test.ts': /killTest\(/,
 		'examples/shop/app/src/checkout.sim.test.ts': /simTests\(/,
 		'examples/shop/app/src/shop.test.ts': /orderScenarios/,
 	};

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { Console } from '@flotilla/console/contract';
 import { type Order, Orders, Payments, Products, Wallets } from '@shop/contracts';
 import { httpClient } from 'flotilla/client';
-import { scarceStock, skus } from '../crash/order-plan.ts';
+import { scarceStock, skus } from '../faults/crash/order-plan.ts';
 import { type Customer, type Customers, learn } from './customers.ts';
 import type { Fleet } from './fleet.ts';
 import { allServices } from './topology.ts';

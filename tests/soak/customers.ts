@@ -3,9 +3,9 @@ import type { JsonValue } from '@bufbuild/protobuf';
 import type { ServiceError } from '@grpc/grpc-js';
 import { GiftCards, type Order, Orders, Products, Users, Visits, Wallets } from '@shop/contracts';
 import { type Contract, type HttpClient, httpClient } from 'flotilla/client';
-import { type OrderPlan, planOrder, scarceStock, skus } from '../crash/order-plan.ts';
-import { SeededRandom } from '../crash/seeded-random.ts';
-import { detailsOf, errorInfoOf } from '../gateway/testing-grpc.ts';
+import { type OrderPlan, planOrder, scarceStock, skus } from '../faults/crash/order-plan.ts';
+import { SeededRandom } from '../faults/crash/seeded-random.ts';
+import { detailsOf, errorInfoOf } from '../features/gateway/testing-grpc.ts';
 import type { Calls } from './calls.ts';
 import type { Gateway } from './fleet.ts';
 

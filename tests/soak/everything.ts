@@ -8,7 +8,7 @@ import { parseArgs } from 'node:util';
 import { Orders } from '@shop/contracts';
 import { z } from 'zod';
 import { steadyLoad } from '../../packages/cli/src/load/steady-load.ts';
-import { SeededRandom } from '../crash/seeded-random.ts';
+import { SeededRandom } from '../faults/crash/seeded-random.ts';
 import { Calls } from './calls.ts';
 import { checks, ordersOf } from './checks.ts';
 import { type Customer, Customers } from './customers.ts';

@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { freePorts } from '../../benchmarks/src/load/ports.ts';
-import { ReflectingClient } from '../gateway/testing-grpc.ts';
+import { ReflectingClient } from '../features/gateway/testing-grpc.ts';
 import type { Journal } from './journal.ts';
 import { Outages } from './outages.ts';
 import { flotilla, SoakProcess } from './soak-process.ts';

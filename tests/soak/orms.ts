@@ -4,9 +4,9 @@ import { appendFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { ORMS, type OrmName } from '../../packages/cli/src/new/orms.ts';
-import { environmentOf, must } from '../packages/commands.ts';
-import { emptyDirectory, root } from '../packages/consumer.ts';
-import { startInShell } from '../packages/running.ts';
+import { environmentOf, must } from '../packaging/commands.ts';
+import { emptyDirectory, root } from '../packaging/consumer.ts';
+import { startInShell } from '../packaging/running.ts';
 
 // An install script of Prisma would download a native binary.
 const env = { ...environmentOf(process.execPath), npm_config_ignore_scripts: 'true' };

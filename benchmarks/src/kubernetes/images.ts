@@ -1,6 +1,6 @@
 import { mkdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
-import { must } from '../../../tests/packages/commands.ts';
-import { buildahIn, makeBase } from '../../../tests/packages/image.ts';
+import { must } from '../../../tests/packaging/commands.ts';
+import { buildahIn, makeBase } from '../../../tests/packaging/image.ts';
 import { openScratch } from '../load/scratch.ts';
 import { FLOTILLA, pathOf } from '../scaling/commands.ts';
 

@@ -1,4 +1,4 @@
-// Calls a URL under OpenTelemetry's SDK, for tests/telemetry. Variables name the service and its collector.
+// Calls a URL under OpenTelemetry's SDK, for tests/features/telemetry. Variables name the service and its collector.
 import { ROOT_CONTEXT, SpanKind, SpanStatusCode, trace } from '@opentelemetry/api';
 import { OTLPLogExporter } from '@opentelemetry/exporter-logs-otlp-http';
 import { OTLPMetricExporter } from '@opentelemetry/exporter-metrics-otlp-http';

@@ -95,7 +95,10 @@ test('a project denies the install scripts of its query library, at which pnpm w
 		overrides: { flotilla: 'file:a.tgz' },
 		allowBuilds: { esbuild: false },
 	});
-	const lockfile = new URL('../../../../tests/orm/peers/package-lock.json', import.meta.url);
+	const lockfile = new URL(
+		'../../../../tests/features/orm/peers/package-lock.json',
+		import.meta.url,
+	);
 	const { packages } = JSON.parse(readFileSync(lockfile, 'utf8'));
 	assert.deepEqual(
 		Object.keys(parse(pnpmSettingsText({}, 'prisma')).allowBuilds).map(

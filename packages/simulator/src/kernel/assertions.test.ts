@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { violationOf } from './assertions.ts';
 
-/** The shape of chai's assertions. tests/typescript/vitest.engine.test.ts uses real ones. */
+/** The shape of chai's assertions. tests/packaging/typescript/vitest.engine.test.ts uses real ones. */
 const assertion = Object.assign(Object.create({ assert() {} }), { __flags: {} });
 
 test('a check holds if it returns the assertion of a matcher, or a list of them', () => {

@@ -63,7 +63,7 @@ export const bank: readonly Mutant[] = [
 	{
 		name: 'handler outside of the transaction',
 		story: 'The event is recorded as seen first, and handled in a separate transaction.',
-		file: 'packages/flotilla/src/features/events/subscriber.ts',
+		file: 'packages/flotilla/src/features/events/runner/subscriber.ts',
 		changes: [
 			[
 				`			(t) => handler(data as never, { id, emittedAtMs, principal, t, log: logger } as never),
@@ -111,7 +111,7 @@ export const bank: readonly Mutant[] = [
 	{
 		name: 'broadcast before the commit',
 		story: 'An event that may be lost is believed to need no commit.',
-		file: 'packages/flotilla/src/features/events/emitter.ts',
+		file: 'packages/flotilla/src/features/events/runner/emitter.ts',
 		changes: [
 			['this.broadcaster?.send(emission.broadcasts);', ''],
 			[
@@ -157,7 +157,7 @@ export const bank: readonly Mutant[] = [
 	{
 		name: 'position given at the insert',
 		story: 'An event gets its position when it is written, although another one may commit first.',
-		file: 'packages/flotilla/src/features/events/append.ts',
+		file: 'packages/flotilla/src/features/events/store/append.ts',
 		changes: [
 			[
 				'return [\n			numbering.sqlite,',
@@ -183,21 +183,21 @@ export const bank: readonly Mutant[] = [
 	{
 		name: 'erasure overtakes an event',
 		story: 'A subscriber stores personal fields that were decrypted before their erasure.',
-		file: 'packages/flotilla/src/features/events/erasing-subscriber.ts',
+		file: 'packages/flotilla/src/features/events/runner/erasing-subscriber.ts',
 		changes: [['rows.length === 0 ? data : rest', 'data']],
 		simulations: [erasures],
 	},
 	{
 		name: 'result recorded after its erasure',
 		story: 'Only the erasure removes recorded results, although a command may end later.',
-		file: 'packages/flotilla/src/features/events/mentions.ts',
+		file: 'packages/flotilla/src/features/events/store/mentions.ts',
 		changes: [['secret === erasedSecret', 'false']],
 		simulations: [erasures],
 	},
 	{
 		name: 'failed delivery dropped',
 		story: 'An event that cannot be delivered is logged, and the next one has its turn.',
-		file: 'packages/flotilla/src/features/events/reader-queue.ts',
+		file: 'packages/flotilla/src/features/events/runner/reader-queue.ts',
 		changes: [['			this.#failed(queue, event, error);', '			this.#delivered(queue, event);']],
 		simulations: [transfers],
 	},
@@ -362,7 +362,7 @@ export const bank: readonly Mutant[] = [
 	{
 		name: 'order per key broken',
 		story: 'Each event gets its own queue, so that a slow one does not delay the next.',
-		file: 'packages/flotilla/src/features/events/reader-queue.ts',
+		file: 'packages/flotilla/src/features/events/runner/reader-queue.ts',
 		changes: [
 			[
 				'const queue = this.#queues.get(event.orderingKey);',
@@ -374,14 +374,14 @@ export const bank: readonly Mutant[] = [
 	{
 		name: 'failed key overtaken',
 		story: 'A failed key has left the memory, so its next event begins a new queue like any other.',
-		file: 'packages/flotilla/src/features/events/reader-queue.ts',
+		file: 'packages/flotilla/src/features/events/runner/reader-queue.ts',
 		changes: [[' || this.#mayHaveParked) return false;', ') return false;']],
 		simulations: [parkedKeys],
 	},
 	{
 		name: 'new event lost in a rollout',
 		story: 'A subscription begins when the subscriber announces it.',
-		file: 'packages/flotilla/src/features/events/expected-subscriptions.ts',
+		file: 'packages/flotilla/src/features/events/store/expected-subscriptions.ts',
 		changes: [['undecided.filter((event) => !kept.includes(event))', '[] as string[]']],
 		simulations: [newEvent],
 	},
@@ -389,7 +389,7 @@ export const bank: readonly Mutant[] = [
 		name: 'new event overtaken in a rollout',
 		story:
 			'The subscriber gets a new event after its update, so the key can continue in the meantime.',
-		file: 'packages/flotilla/src/features/events/expected-subscriptions.ts',
+		file: 'packages/flotilla/src/features/events/store/expected-subscriptions.ts',
 		changes: [['expected.length === 0', 'true']],
 		simulations: [newEventInOrder],
 	},
@@ -835,7 +835,7 @@ export const bank: readonly Mutant[] = [
 	{
 		name: 'upcaster skipped for an event that fits',
 		story: 'An event that matches the current schema needs no conversion.',
-		file: 'packages/flotilla/src/features/events/stored-data.ts',
+		file: 'packages/flotilla/src/features/events/model/stored-data.ts',
 		changes: [
 			[
 				'	return schemaVersion === undefined\n',

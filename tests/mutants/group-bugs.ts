@@ -1,6 +1,6 @@
 import type { Mutant } from './mutant.ts';
 
-const server = 'packages/flotilla/src/database/server';
+const server = 'packages/flotilla/src/database/server/group';
 const events = 'packages/flotilla/src/features/events';
 const tallies = ['bursts are counted once and mirrored in order'];
 const seats = ['the last seat is sold once'];
@@ -47,7 +47,7 @@ export const groupBugs: readonly Mutant[] = [
 	{
 		name: 'shares: the cursor follows the fastest share',
 		story: 'All instances read the same log, so they are equally far.',
-		file: `${events}/shares.ts`,
+		file: `${events}/store/shares.ts`,
 		changes: [
 			['case when count(*) = ', 'case when 0 < '],
 			['min(position) end', 'max(position) end'],
@@ -57,28 +57,28 @@ export const groupBugs: readonly Mutant[] = [
 	{
 		name: 'shares: a crashed instance keeps its share',
 		story: 'An instance that leaves deletes its lease.',
-		file: `${events}/deliverers.ts`,
+		file: `${events}/runner/deliverers.ts`,
 		changes: [['await membership.watch(others)', 'others as never']],
 		simulations: tallies,
 	},
 	{
 		name: 'shares: a poll skips to the end of the log',
 		story: 'A notification has announced each event of the share.',
-		file: `${events}/reader-queue.ts`,
+		file: `${events}/runner/reader-queue.ts`,
 		changes: [['shareHead <= read && ', '']],
 		simulations: tallies,
 	},
 	{
 		name: 'shares: a poll skips the events before the previous poll',
 		story: 'The previous poll has made the queue read them.',
-		file: `${events}/deliverers.ts`,
+		file: `${events}/runner/deliverers.ts`,
 		changes: [['limit 1), ', 'limit 1), 0 * ']],
 		simulations: ['a backlog that exceeds the memory reaches a subscriber that was down'],
 	},
 	{
 		name: 'shares: a new share starts at the end of the log',
 		story: 'The former holders of its keys finish what they have begun.',
-		file: `${events}/backfill.ts`,
+		file: `${events}/store/backfill.ts`,
 		changes: [
 			['position: start,', 'position: (claim?.count ?? 1) > 1 ? Number(rows[0]?.head) : start,'],
 		],

@@ -15,14 +15,14 @@ export const rewindBugs: readonly Mutant[] = [
 	{
 		name: 'rewind: reader saves a lost position',
 		story: 'Its claim is still stored, so a reader may save its cursor before it starts again.',
-		file: `${directory}/events/reader-queue.ts`,
+		file: `${directory}/events/runner/reader-queue.ts`,
 		changes: [['continuity?.breaks !== this.#breaks', 'continuity?.breaks === -1 && this.#breaks']],
 		simulations,
 	},
 	{
 		name: 'rewind: position without its epoch',
 		story: 'A cursor that is not beyond the end of its log is valid.',
-		file: `${directory}/events/epochs.ts`,
+		file: `${directory}/events/model/epochs.ts`,
 		changes: [
 			["if (areDifferent(epoch, markAt(extent, position).epoch)) return 'lost';", 'void epoch;'],
 		],

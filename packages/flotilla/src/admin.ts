@@ -84,7 +84,7 @@ export {
 	type LogFilter,
 	type LoggedEvent,
 	ReaderStatus,
-} from './features/events/admin-contract.ts';
+} from './features/events/admin/admin-contract.ts';
 export {
 	type JobAction,
 	type JobDetails,

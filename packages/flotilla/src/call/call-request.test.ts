@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import fc from 'fast-check';
 import { TraceContext } from '../context/trace-context.ts';
 import { isFlotillaError } from '../errors/flotilla-error.ts';
-import { decodeEvent, decodeSubscribe } from '../features/events/event-messages.ts';
+import { decodeEvent, decodeSubscribe } from '../features/events/model/event-messages.ts';
 import { decodeError } from '../transport/error-body.ts';
 import {
 	type CallRequest,

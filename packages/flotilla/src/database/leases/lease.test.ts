@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
 import { ManualClock } from '../../call/testing-manual-clock.ts';
-import { messagingMigrations } from '../../features/events/migrations.ts';
+import { messagingMigrations } from '../../features/events/store/migrations.ts';
 import { defaultLimits } from '../../limits.ts';
 import { nodeHost } from '../../node/node-host.ts';
 import { databaseLimits } from '../limits.ts';

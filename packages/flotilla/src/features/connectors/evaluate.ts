@@ -6,7 +6,7 @@ import { errorText } from '../../errors/error-text.ts';
 import type { BrokerMessage } from '../../host/broker.ts';
 import { formatLimits } from '../../host/format-limits.ts';
 import type { Limits } from '../../limits.ts';
-import { upcastUnversioned } from '../events/unversioned.ts';
+import { upcastUnversioned } from '../events/model/unversioned.ts';
 import { fromCloudEvent } from './cloud-event.ts';
 import type { ExternalEvent, Inbound } from './definition.ts';
 

@@ -12,7 +12,7 @@ import type { Host } from '../../host/host.ts';
 import type { Telemetry } from '../../telemetry/telemetry.ts';
 import { workLimits } from '../../work/limits.ts';
 import type { UnitOfWork } from '../../work/unit-of-work.ts';
-import type { Emission } from '../events/emission.ts';
+import type { Emission } from '../events/runner/emission.ts';
 import type { Inbound } from './definition.ts';
 import { evaluate, type Verdict } from './evaluate.ts';
 import { connectorLimits } from './limits.ts';

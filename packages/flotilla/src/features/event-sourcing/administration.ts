@@ -5,7 +5,7 @@ import { TraceContext } from '../../context/trace-context.ts';
 import type { TenantIds } from '../../database/migrations/tenant-ids.ts';
 import type { Host } from '../../host/host.ts';
 import type { UnitOfWork } from '../../work/unit-of-work.ts';
-import { type LogAccess, type LogWriter, logOf } from '../events/log-writer.ts';
+import { type LogAccess, type LogWriter, logOf } from '../events/runner/log-writer.ts';
 import { AggregatesAdmin } from './admin-contract.ts';
 import type { Repository } from './repository.ts';
 import type { Sealer } from './sealer.ts';

@@ -7,8 +7,8 @@ import { type FeatureInstance, type FeatureParts, feature } from '../../service/
 import type { AnyAggregate, Service } from '../../service/service.ts';
 import type { Feature } from '../../service/uses.ts';
 import type { TransactionPart } from '../../work/transaction-part.ts';
-import { checkPersonal } from '../events/erasure-rules.ts';
-import { checkSchemaVersions } from '../events/schema-versions.ts';
+import { checkPersonal } from '../events/model/erasure-rules.ts';
+import { checkSchemaVersions } from '../events/store/schema-versions.ts';
 import type { EventStore } from './administration.ts';
 import { checkRenamed, findDeletedEvent } from './event-names.ts';
 import type { Model } from './fold.ts';

@@ -3,8 +3,8 @@ import type { WireSchema } from '../../contract/schema.ts';
 import { checkNow } from '../../contract/schema.ts';
 import type { ErrorCode } from '../../errors/error-table.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
-import { eventName, type StreamEvent } from '../events/log.ts';
-import { upcastEvent } from '../events/stored-data.ts';
+import { eventName, type StreamEvent } from '../events/store/log.ts';
+import { upcastEvent } from '../events/model/stored-data.ts';
 import { aggregateLimits } from './limits.ts';
 
 /** The checked definition of an aggregate, without its types. */

@@ -1,6 +1,6 @@
 import { base64url } from '../../context/base64url.ts';
-import type { StreamEvent } from '../events/log.ts';
-import type { LogAccess } from '../events/log-writer.ts';
+import type { StreamEvent } from '../events/store/log.ts';
+import type { LogAccess } from '../events/runner/log-writer.ts';
 import {
 	decryptText,
 	encryptText,
@@ -8,7 +8,7 @@ import {
 	personsOf,
 	readSecrets,
 	revealed,
-} from '../events/personal-fields.ts';
+} from '../events/store/personal-fields.ts';
 import { evolved, type Model, type ReadEvent, readEvent, stateJson, unreadable } from './fold.ts';
 import { aggregateLimits } from './limits.ts';
 import type { Snapshot } from './snapshots.ts';

@@ -10,8 +10,8 @@ import type { SqlSession } from '../../host/database.ts';
 import { formatLimits } from '../../host/format-limits.ts';
 import type { Limits } from '../../limits.ts';
 import type { AnyAggregate } from '../../service/service.ts';
-import type { EmittedEvent, StreamEvent } from '../events/log.ts';
-import { type LogAccess, type LogWriter, logOf } from '../events/log-writer.ts';
+import type { EmittedEvent, StreamEvent } from '../events/store/log.ts';
+import { type LogAccess, type LogWriter, logOf } from '../events/runner/log-writer.ts';
 import type {
 	Aggregate,
 	AggregateEvents,

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { z } from 'zod';
 import { formatLimits } from '../../host/format-limits.ts';
 import { nodeHost } from '../../node/node-host.ts';
-import { type LogWriter, logOf } from '../events/log-writer.ts';
+import { type LogWriter, logOf } from '../events/runner/log-writer.ts';
 import { aggregate } from './aggregate.ts';
 import { eventHash } from './hash-chain.ts';
 import { modelOf } from './model.ts';

@@ -4,7 +4,7 @@ import { z } from 'zod';
 import type { Upcaster } from '../../contract/definition.ts';
 import { defaultLimits } from '../../limits.ts';
 import { given } from '../../testing/given.ts';
-import { type LogWriter, logOf } from '../events/log-writer.ts';
+import { type LogWriter, logOf } from '../events/runner/log-writer.ts';
 import { aggregate } from './aggregate.ts';
 import { modelOf } from './model.ts';
 import { importTarget, openBank, type RunningBank } from './testing-bank.ts';

@@ -1,7 +1,7 @@
 import { sql } from '../../database/statements/sql.ts';
 import type { Cryptography } from '../../host/cryptography.ts';
 import { eventLimits } from '../events/limits.ts';
-import type { LogAccess } from '../events/log-writer.ts';
+import type { LogAccess } from '../events/runner/log-writer.ts';
 import { type ChainHead, eventHash, extended, toChainHead } from './hash-chain.ts';
 import { aggregateLimits } from './limits.ts';
 import type { Repository } from './repository.ts';

@@ -14,7 +14,7 @@ import {
 	whole,
 } from '../../transport/fields.ts';
 import { malformed } from '../../transport/frame.ts';
-import type { Epoch, Mark } from '../events/epochs.ts';
+import type { Epoch, Mark } from '../events/model/epochs.ts';
 import { streamingLimits } from './limits.ts';
 import type { Page, PageEvent, PageRequest } from './log-pages.ts';
 

@@ -5,12 +5,12 @@ import { type Sql, sql } from '../../database/statements/sql.ts';
 import type { Cryptography } from '../../host/cryptography.ts';
 import type { SqlSession } from '../../host/database.ts';
 import type { Service } from '../../service/service.ts';
-import { epochAt, epochsBetween, toEpochs } from '../events/epoch-table.ts';
-import type { LogExtent } from '../events/epochs.ts';
+import { epochAt, epochsBetween, toEpochs } from '../events/store/epoch-table.ts';
+import type { LogExtent } from '../events/model/epochs.ts';
 import { eventLimits } from '../events/limits.ts';
-import { columns, newestPosition, type StoredEvent, toEvent } from '../events/log.ts';
-import { deletedUntil } from '../events/log-start.ts';
-import { revealPersonal } from '../events/personal-fields.ts';
+import { columns, newestPosition, type StoredEvent, toEvent } from '../events/store/log.ts';
+import { deletedUntil } from '../events/store/log-start.ts';
+import { revealPersonal } from '../events/store/personal-fields.ts';
 import { streamingLimits } from './limits.ts';
 import { asPublished, rowsOfEvents } from './published-events.ts';
 

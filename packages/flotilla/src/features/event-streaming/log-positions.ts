@@ -1,7 +1,7 @@
 import { sql } from '../../database/statements/sql.ts';
 import type { SqlSession } from '../../host/database.ts';
-import { epochAt } from '../events/epoch-table.ts';
-import type { Mark } from '../events/epochs.ts';
+import { epochAt } from '../events/store/epoch-table.ts';
+import type { Mark } from '../events/model/epochs.ts';
 import { eventLimits } from '../events/limits.ts';
 import { streamingLimits } from './limits.ts';
 

@@ -8,10 +8,10 @@ import { migrate } from '../../database/migrations/migrate.ts';
 import { nodeHost } from '../../node/node-host.ts';
 import type { Service } from '../../service/service.ts';
 import type { UnitOfWork } from '../../work/unit-of-work.ts';
-import { appendEvents } from '../events/append.ts';
-import { commitMessageOf } from '../events/change-signal.ts';
-import { messagingMigrations } from '../events/migrations.ts';
-import { readersMessage } from '../events/readers.ts';
+import { appendEvents } from '../events/store/append.ts';
+import { commitMessageOf } from '../events/runner/change-signal.ts';
+import { messagingMigrations } from '../events/store/migrations.ts';
+import { readersMessage } from '../events/store/readers.ts';
 import { ServedLog } from './served-log.ts';
 
 test('a long poll reads the head again after a commit of another instance, but not for the messages of other features', async (t) => {

@@ -17,31 +17,31 @@ import { checkingPeer, type PeerHandler } from '../../transport/handlers.ts';
 import type { Peer } from '../../transport/incoming-request.ts';
 import { callingContext, requireDatabase } from '../../work/calling-context.ts';
 import type { UnitOfWork } from '../../work/unit-of-work.ts';
-import { Announcements } from './announcements.ts';
-import { Broadcaster } from './broadcaster.ts';
-import { Emitter } from './emitter.ts';
-import { revealingTo } from './erasing-subscriber.ts';
-import { checkErasure, meetsErasures } from './erasure-rules.ts';
+import { Announcements } from './runner/announcements.ts';
+import { Broadcaster } from './runner/broadcaster.ts';
+import { Emitter } from './runner/emitter.ts';
+import { revealingTo } from './runner/erasing-subscriber.ts';
+import { checkErasure, meetsErasures } from './model/erasure-rules.ts';
 import {
 	decodeEvent,
 	decodeSubscribe,
 	encodeEvent,
 	encodeSubscribe,
 	type SubscribeMessage,
-} from './event-messages.ts';
-import { expectSubscriptions, keepUnknown } from './expected-subscriptions.ts';
-import { mentionsMigration } from './identity-migration.ts';
+} from './model/event-messages.ts';
+import { expectSubscriptions, keepUnknown } from './store/expected-subscriptions.ts';
+import { mentionsMigration } from './store/identity-migration.ts';
 import { eventLimits } from './limits.ts';
-import { live } from './live.ts';
-import type { StoredEvent } from './log.ts';
-import { LogDispatcher } from './log-dispatcher.ts';
-import { checkStillServed, convertingFor, subscriptionFor } from './major-versions.ts';
-import { messagingMigrations } from './migrations.ts';
-import type { Subscriber } from './reader-queue.ts';
-import { listReaders, type Subscription as ReaderSubscription, renewReader } from './readers.ts';
-import { checkSchemaVersions } from './schema-versions.ts';
-import { findUnreadable } from './stored-data.ts';
-import { type Subscription, subscriptionsOf } from './subscriber.ts';
+import { live } from './runner/live.ts';
+import type { StoredEvent } from './store/log.ts';
+import { LogDispatcher } from './runner/log-dispatcher.ts';
+import { checkStillServed, convertingFor, subscriptionFor } from './model/major-versions.ts';
+import { messagingMigrations } from './store/migrations.ts';
+import type { Subscriber } from './runner/reader-queue.ts';
+import { listReaders, type Subscription as ReaderSubscription, renewReader } from './store/readers.ts';
+import { checkSchemaVersions } from './store/schema-versions.ts';
+import { findUnreadable } from './model/stored-data.ts';
+import { type Subscription, subscriptionsOf } from './runner/subscriber.ts';
 
 /** The messaging feature: `t.emit`, subscribers, live queries. */
 export const events: Feature = feature({
@@ -124,12 +124,12 @@ class Messaging implements FeatureInstance {
 	}
 
 	async admin(): Promise<Administration> {
-		const { administerEvents } = await import('./administration.ts');
+		const { administerEvents } = await import('./admin/administration.ts');
 		return administerEvents(this.#administered());
 	}
 
 	async failedWork(): Promise<FailedWorkStores> {
-		const { failedEvents } = await import('./failed-events.ts');
+		const { failedEvents } = await import('./admin/failed-events.ts');
 		return failedEvents(this.#administered());
 	}
 

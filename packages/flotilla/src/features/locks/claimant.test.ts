@@ -10,7 +10,7 @@ import { migrate } from '../../database/migrations/migrate.ts';
 import { sql } from '../../database/statements/sql.ts';
 import type { LockQueues } from '../../host/lock-store.ts';
 import { nodeHost } from '../../node/node-host.ts';
-import { messagingMigrations } from '../events/migrations.ts';
+import { messagingMigrations } from '../events/store/migrations.ts';
 import { Claimant } from './claimant.ts';
 import { lockLimits } from './limits.ts';
 import { locksMigration } from './migration.ts';

@@ -6,10 +6,10 @@ import { errorText } from '../../errors/error-text.ts';
 import type { SqlSession } from '../../host/database.ts';
 import { withDefaults } from '../../work/retry-policy.ts';
 import type { Page, PageEvent } from '../event-streaming/log-pages.ts';
-import { isSameMark, type Mark, markAt } from '../events/epochs.ts';
-import { redacted } from '../events/erasing-subscriber.ts';
-import { splitPersonal } from '../events/personal-fields.ts';
-import { readData, upcastEvent } from '../events/stored-data.ts';
+import { isSameMark, type Mark, markAt } from '../events/model/epochs.ts';
+import { redacted } from '../events/runner/erasing-subscriber.ts';
+import { splitPersonal } from '../events/store/personal-fields.ts';
+import { readData, upcastEvent } from '../events/model/stored-data.ts';
 
 import type { Projecting, ProjectionHandler } from './definition.ts';
 import { sessionsOf } from './generation-session.ts';

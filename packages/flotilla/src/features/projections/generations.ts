@@ -1,4 +1,4 @@
-import { includes, type LogExtent, type Mark, standingOf } from '../events/epochs.ts';
+import { includes, type LogExtent, type Mark, standingOf } from '../events/model/epochs.ts';
 import type { Projection } from './definition.ts';
 import { haveSameUpcasters } from './stored-definition.ts';
 import type { GenerationId } from './table-names.ts';

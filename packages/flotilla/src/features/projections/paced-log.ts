@@ -1,8 +1,8 @@
 import type { Clock } from '../../host/clock.ts';
 import type { FollowedLog } from '../event-streaming/followed-log.ts';
 import type { Page, PageRequest } from '../event-streaming/log-pages.ts';
-import { Watcher } from '../events/change-signal.ts';
-import type { Mark } from '../events/epochs.ts';
+import { Watcher } from '../events/runner/change-signal.ts';
+import type { Mark } from '../events/model/epochs.ts';
 import { eventLimits } from '../events/limits.ts';
 
 export interface PacedLogParts {

@@ -1,6 +1,6 @@
 import type { Clock } from '../../host/clock.ts';
 import type { Database } from '../../host/database.ts';
-import { ChangeSignal, type Watcher } from '../events/change-signal.ts';
+import { ChangeSignal, type Watcher } from '../events/runner/change-signal.ts';
 
 const messages = { moved: 'view moved', awaited: 'view awaited' } as const;
 

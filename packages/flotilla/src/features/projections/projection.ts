@@ -1,6 +1,6 @@
 import type { Needs } from '../../service/transaction.ts';
 import { problemOfRetryPolicy } from '../../work/retry-policy.ts';
-import { checkHandlesErasure } from '../events/erasure-rules.ts';
+import { checkHandlesErasure } from '../events/model/erasure-rules.ts';
 import type { Projection, ProjectionDefinition, ProjectionHandler } from './definition.ts';
 import { projections } from './feature.ts';
 import { throwInvalidProjection } from './invalid-projection.ts';

@@ -2,7 +2,7 @@ import { type Lease, onDemandLease } from '../../database/leases/lease.ts';
 import { databaseLimits } from '../../database/limits.ts';
 import { BackgroundTask } from '../../host/background-task.ts';
 import type { Gauge } from '../../telemetry/series.ts';
-import { isSameMark, type Mark } from '../events/epochs.ts';
+import { isSameMark, type Mark } from '../events/model/epochs.ts';
 import { eventLimits } from '../events/limits.ts';
 import { GenerationWriter } from './generation-writer.ts';
 import { hasReached, maintained } from './generations.ts';

@@ -6,11 +6,11 @@ import { identifier, type Sql, sql } from '../../database/statements/sql.ts';
 import type { Database, SqlSession } from '../../host/database.ts';
 import { attemptsMigration, sweepAttempts } from '../../work/attempt-store.ts';
 import { idempotencyMigrations } from '../../work/idempotency-migrations.ts';
-import { alignCursor } from '../events/backfill.ts';
-import { erasePerson } from '../events/mentions.ts';
-import { messagingMigrations } from '../events/migrations.ts';
-import { dropReader, renewReader } from '../events/readers.ts';
-import { addStartPoints, expireStartPoints } from '../events/start-points.ts';
+import { alignCursor } from '../events/store/backfill.ts';
+import { erasePerson } from '../events/store/mentions.ts';
+import { messagingMigrations } from '../events/store/migrations.ts';
+import { dropReader, renewReader } from '../events/store/readers.ts';
+import { addStartPoints, expireStartPoints } from '../events/store/start-points.ts';
 import { decisionsMigration, recover } from '../two-phase-commit/decisions.ts';
 import { TestMembers } from './testing-members.ts';
 

@@ -1,0 +1,136 @@
+import { type Grant, readGrants } from '../../../database/leases/lease-table.ts';
+import { Membership } from '../../../database/leases/membership.ts';
+import { databaseLimits } from '../../../database/limits.ts';
+import { type Sql, sql } from '../../../database/statements/sql.ts';
+import { BackgroundTask } from '../../../host/background-task.ts';
+import type { Clock } from '../../../host/clock.ts';
+import type { Database } from '../../../host/database.ts';
+import { somePending } from '../store/append.ts';
+import { newestPosition } from '../store/log.ts';
+import { mayBeInShare, type Share } from '../store/shares.ts';
+
+/** Notifies the other instances that one has joined or left. */
+const changedMessage = 'deliverers';
+
+export interface DeliverersParts {
+	readonly database: Database;
+	readonly clock: Clock;
+	/** The unique name of this process. */
+	readonly holder: string;
+	/** How long a member must go without a renewal, while there is work, before it counts as gone. */
+	readonly leaseMs: number;
+	/** Called after each poll. */
+	readonly onPoll: (poll: Poll, previous: Poll | undefined) => void;
+}
+
+export interface Poll {
+	readonly share: Share;
+	/** The newest position of the log. */
+	readonly head: number;
+	/** No event between this position and `head` belongs to the share of the previous poll. */
+	readonly shareHead: number;
+	readonly hasPending: boolean;
+}
+
+/**
+ * The instances that share the delivery of a log. The order of their names gives the shares. They probe each other only
+ * while a reader is behind, because otherwise it does not matter who is alive. A mistake costs only duplicate deliveries:
+ * see `shares.ts`.
+ */
+export class Deliverers {
+	readonly #parts: DeliverersParts;
+	readonly #membership: Membership;
+	readonly #task: BackgroundTask;
+	#others: readonly Grant[] = [];
+	#last: Poll | undefined;
+
+	constructor(parts: DeliverersParts) {
+		const { database, clock, holder } = parts;
+		this.#parts = parts;
+		this.#membership = new Membership({ ...parts, group: 'delivery', name: holder });
+		this.#task = new BackgroundTask({
+			clock,
+			intervalMs: databaseLimits.pollIntervalMs,
+			run: () => this.#poll(),
+			// The queues report a database that is unavailable.
+			onError: () => {},
+		});
+		database.onNotify((message) => {
+			if (message === changedMessage) this.#task.wake();
+		});
+	}
+
+	/** The holders of the other members, as of the last poll. */
+	get others(): readonly string[] {
+		return this.#others.map(({ holder }) => holder);
+	}
+
+	/** The share of this instance; `undefined` before the first poll. */
+	get share(): Share | undefined {
+		return this.#last?.share;
+	}
+
+	start(): void {
+		this.#task.start();
+	}
+
+	/** Called when the members may have changed. */
+	refresh(): void {
+		this.#task.wake();
+	}
+
+	/** Leaves, so that the others take over at once. */
+	async close(): Promise<void> {
+		await this.#task.close();
+		if (await this.#membership.leave()) this.#parts.database.notify(changedMessage);
+	}
+
+	async #poll(): Promise<void> {
+		const { database, clock, holder, onPoll } = this.#parts;
+		const membership = this.#membership;
+		const previous = this.#last;
+		const query = pollQuery(membership.isMember, clock.wallMs(), previous);
+		const rows = await readGrants(database, query);
+		const own = rows.find(({ name }) => name === membership.name);
+		const others = rows.filter((row) => row !== own);
+		if (own === undefined) {
+			await membership.join(holder, others);
+			return this.#changed();
+		}
+		this.#others = await membership.watch(others);
+		await membership.renew(own);
+		if (this.#others.length < others.length) return this.#changed();
+		if (Number(own.has_work) === 1) await membership.probe(others);
+		this.#last = {
+			share: { index: rows.indexOf(own), count: rows.length },
+			head: Number(own.head),
+			shareHead: Number(own.share_head),
+			hasPending: Number(own.has_pending) === 1,
+		};
+		onPoll(this.#last, previous);
+	}
+
+	#changed(): void {
+		this.#parts.database.notify(changedMessage);
+		this.#task.wake();
+	}
+}
+
+function pollQuery(isMember: Sql, nowMs: number, previous: Poll | undefined): Sql {
+	const hasWork = sql`
+		exists (select 1 from flotilla_readers where events <> '{}' and position < ${newestPosition})
+		or exists (select 1 from flotilla_readers join flotilla_parked using (reader) where next_at_ms <= ${nowMs})`;
+	return sql`
+		select name, holder, renewal, ${newestPosition} as head, ${shareHeadSince(previous)} as share_head,
+			case when ${hasWork} then 1 else 0 end as has_work,
+			case when ${somePending} then 1 else 0 end as has_pending
+		from flotilla_leases where ${isMember} order by name`;
+}
+
+/** Searches backwards, and only among the events since the previous poll. */
+function shareHeadSince(previous: Poll | undefined): Sql {
+	if (previous === undefined || previous.share.count === 1) return newestPosition;
+	return sql`coalesce((
+		select position from flotilla_log where position > ${previous.head} and ${mayBeInShare(previous.share)}
+		order by position desc limit 1), ${previous.head})`;
+}

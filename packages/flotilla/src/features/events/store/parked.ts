@@ -1,0 +1,177 @@
+import { setBased } from '../../../database/statements/set-based.ts';
+import { list, type Sql, sql } from '../../../database/statements/sql.ts';
+import type { SqlRow, SqlSession } from '../../../host/database.ts';
+import { columns, isOneOf, readEventsOfKey, type StoredEvent, toEvent } from './log.ts';
+import { keyHash, mayBeInShare, type Share } from './shares.ts';
+
+/** An ordering key whose events wait in the database, because the first of them keeps failing, or was missed. */
+export interface ParkedKey {
+	readonly key: string;
+	/** The position of the first event that the reader has not seen. */
+	readonly position: number;
+	/** The number of failures; 0 when the key waits because its events do not fit into memory. */
+	readonly attempts: number;
+	/** The time of the next attempt, on the wall clock, or `neverMs`. */
+	readonly nextAtMs: number;
+	/** The message of the last failure; empty when there was none. */
+	readonly error: string;
+}
+
+/** The time of the next attempt of a key whose event has failed: it waits for an operator. */
+export const neverMs: number = Number.MAX_SAFE_INTEGER;
+
+/** Identifies the failed event of a parked key for operators. The name of a service has no slash. */
+export function failedEventId(reader: string, key: string): string {
+	return `${reader}/${key}`;
+}
+
+/** Parks a key, or records another failure of a parked one, unless an operator has discarded that event by now. */
+export async function parkKey(
+	session: SqlSession,
+	reader: string,
+	{ key, position, attempts, nextAtMs, error }: ParkedKey,
+): Promise<void> {
+	await session.query(sql`
+		insert into flotilla_parked (reader, ordering_key, key_hash, position, attempts, next_at_ms, error)
+		values (${reader}, ${key}, ${keyHash(key)}, ${position}, ${attempts}, ${nextAtMs}, ${error})
+		on conflict (reader, ordering_key) do update set
+			position = excluded.position, attempts = excluded.attempts, next_at_ms = excluded.next_at_ms,
+			error = excluded.error, key_hash = excluded.key_hash
+		where excluded.position >= flotilla_parked.position`);
+}
+
+/** Lists the parked keys of a reader in the order in which they are due. Some may be outside the share: see `mayBeInShare`. */
+export async function listParked(
+	session: SqlSession,
+	reader: string,
+	count: number,
+	share?: Share,
+): Promise<readonly ParkedKey[]> {
+	const { rows } = await session.query(sql`
+		select ordering_key, position, attempts, next_at_ms, error from flotilla_parked
+		where reader = ${reader} and ${mayBeInShare(share)} order by next_at_ms, ordering_key limit ${count}`);
+	return rows.map(toParkedKey);
+}
+
+function toParkedKey(row: SqlRow): ParkedKey {
+	return {
+		key: String(row.ordering_key),
+		position: Number(row.position),
+		attempts: Number(row.attempts),
+		nextAtMs: Number(row.next_at_ms),
+		error: String(row.error),
+	};
+}
+
+/** A parked key of a reader, and the addresses of the events that the reader wants; at least one. */
+export interface KeyOfReader {
+	readonly reader: string;
+	readonly key: string;
+	readonly events: readonly string[];
+}
+
+function missedPositions({ reader, key, events }: KeyOfReader): Sql {
+	return sql`
+		select position from flotilla_missed
+		where reader = ${reader} and ordering_key = ${key} and event in (${list(events)})`;
+}
+
+/** Reads the next events of a parked key: those that the reader has missed, or else those of the range. */
+export async function readParked(
+	session: SqlSession,
+	range: KeyOfReader & { readonly from: number; readonly until: number; readonly count: number },
+): Promise<readonly StoredEvent[]> {
+	const { rows } = await session.query(sql`
+		select ${columns} from flotilla_log
+		where position in (${missedPositions(range)} order by position limit ${range.count})
+		order by position`);
+	return rows.length > 0 ? rows.map(toEvent) : readEventsOfKey(session, range);
+}
+
+/** Records that a reader has seen an event that it had missed. */
+export async function removeMissed(
+	session: SqlSession,
+	reader: string,
+	{ orderingKey, position }: StoredEvent,
+): Promise<void> {
+	await session.query(sql`
+		delete from flotilla_missed
+		where reader = ${reader} and ordering_key = ${orderingKey} and position = ${position}`);
+}
+
+/** Records the parked events of a subscription that ends as missed, because their keys continue without them. */
+export async function setParkedAside(
+	session: SqlSession,
+	reader: string,
+	event: string,
+): Promise<void> {
+	await session.query(
+		setBased(sql`
+		insert into flotilla_missed (reader, ordering_key, position, event)
+		select reader, waiting.ordering_key, waiting.position, cast(${event} as text)
+		from flotilla_parked as parked join flotilla_log as waiting
+			on waiting.ordering_key = parked.ordering_key and waiting.position >= parked.position
+		where reader = ${reader} and ${isOneOf([event])}
+		on conflict do nothing`),
+	);
+}
+
+/** The work that waits for a subscriber. */
+interface Backlog {
+	/** The events after its position, so without those of parked keys. */
+	readonly waiting: number;
+	/** The time when the oldest of them was emitted; `undefined` when none waits. */
+	readonly oldestAtMs: number | undefined;
+	/** Its parked keys: with another attempt, waiting for an operator, or without a failure. */
+	readonly keys: Readonly<Record<'retrying' | 'failed' | 'backlogged', number>>;
+}
+
+export async function countBacklog(
+	session: SqlSession,
+	{
+		reader,
+		events,
+		position,
+	}: { readonly reader: string; readonly events: readonly string[]; readonly position: number },
+): Promise<Backlog> {
+	// The cursor of a reader without subscriptions stays behind, so the range would be the whole log.
+	const after = events.length === 0 ? Number.MAX_SAFE_INTEGER : position;
+	const { rows } = await session.query(sql`
+		select * from (
+			select count(*) as events, min(emitted_at_ms) as oldest from flotilla_log
+			where position > ${after} and ${isOneOf(events)}
+		) as logged, (
+			select count(case when attempts > 0 and next_at_ms <> ${neverMs} then 1 end) as retrying,
+				count(case when attempts > 0 and next_at_ms = ${neverMs} then 1 end) as failed,
+				count(case when attempts = 0 then 1 end) as backlogged
+			from flotilla_parked where reader = ${reader}
+		) as parked`);
+	const { events: waiting, oldest, retrying, failed, backlogged } = rows[0] as SqlRow;
+	return {
+		waiting: Number(waiting),
+		oldestAtMs: oldest === null ? undefined : Number(oldest),
+		keys: { retrying: Number(retrying), failed: Number(failed), backlogged: Number(backlogged) },
+	};
+}
+
+/** Makes the parked keys of a reader due, except those that wait for an operator. */
+export async function retryParked(session: SqlSession, reader: string): Promise<void> {
+	await session.query(
+		setBased(sql`
+		update flotilla_parked set next_at_ms = 0 where reader = ${reader} and next_at_ms <> ${neverMs}`),
+	);
+}
+
+/**
+ * Releases a parked key. The reader must have seen its events up to the cursor. The key stays if the reader has
+ * subscribed to more events in the meantime, which a former holder of the lease may not know.
+ */
+export async function releaseKey(
+	session: SqlSession,
+	{ reader, key, events }: KeyOfReader,
+): Promise<void> {
+	await session.query(sql`
+		delete from flotilla_parked where reader = ${reader} and ordering_key = ${key} and exists (
+			select 1 from flotilla_readers
+			where reader = ${reader} and cursor_events = ${JSON.stringify(events)})`);
+}

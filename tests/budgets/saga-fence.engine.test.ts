@@ -6,8 +6,8 @@ import { sql } from 'flotilla';
 import type { SqlSession } from 'flotilla/engine';
 import { openPostgresProxy } from '../../benchmarks/src/load/postgres-proxy.ts';
 import { runTag } from '../../packages/flotilla/src/database/session/reading.ts';
-import { sagasMigrations } from '../../packages/flotilla/src/features/sagas/migration.ts';
-import { isLostSaga, writeSaga } from '../../packages/flotilla/src/features/sagas/saga-store.ts';
+import { sagasMigrations } from '../../packages/flotilla/src/features/sagas/store/migrations.ts';
+import { isLostSaga, writeSaga } from '../../packages/flotilla/src/features/sagas/store/rows.ts';
 import { databasesOn } from '../topologies/calls/testing-processes.ts';
 
 const url = process.env.FLOTILLA_POSTGRES_URL ?? '';

@@ -232,7 +232,7 @@ export const bank: readonly Mutant[] = [
 	{
 		name: 'key of a job not stable',
 		story: 'Each call of a job is a separate call, so each gets its own key.',
-		file: 'packages/flotilla/src/features/jobs/job-attempt.ts',
+		file: 'packages/flotilla/src/features/jobs/runner/attempt.ts',
 		changes: [
 			[
 				'const options = {\n\t\t\tidempotencyKey,',
@@ -245,14 +245,14 @@ export const bank: readonly Mutant[] = [
 		name: 'a job lets nobody in behind it',
 		story:
 			'A job that has ended is deleted. The dispatcher reads the queue again and finds the next one.',
-		file: 'packages/flotilla/src/features/jobs/key-order.ts',
+		file: 'packages/flotilla/src/features/jobs/store/key-order.ts',
 		changes: [['row.ordering_key !== null', 'false']],
 		simulations: [reminders],
 	},
 	{
 		name: 'schedule run by two instances',
 		story: 'Every instance runs the schedules by itself, so that none depends on another one.',
-		file: 'packages/flotilla/src/features/jobs/claim.ts',
+		file: 'packages/flotilla/src/features/jobs/store/claim.ts',
 		changes: [
 			[
 				'list(free.map(({ entry })',
@@ -269,14 +269,14 @@ export const bank: readonly Mutant[] = [
 		name: 'owner that does not know it',
 		story:
 			'Who takes a saga over runs it, so nobody needs to look for the sagas of living instances.',
-		file: 'packages/flotilla/src/features/sagas/saga-keeper.ts',
+		file: 'packages/flotilla/src/features/sagas/runner/resume.ts',
 		changes: [['living.filter((one) => one !== owner)', 'living']],
 		simulations: [busyCruises],
 	},
 	{
 		name: 'step recorded after its transaction',
 		story: 'The result of a transaction is known after its commit, so the journal gets it then.',
-		file: 'packages/flotilla/src/features/sagas/journal-writer.ts',
+		file: 'packages/flotilla/src/features/sagas/runner/journal-writer.ts',
 		changes: [
 			[
 				'return journal.unwrittenWith(changeOf(result));',
@@ -291,14 +291,14 @@ export const bank: readonly Mutant[] = [
 		name: 'newest outcome first',
 		story:
 			'The code waits for what has just happened, so it learns that before the rest of the journal.',
-		file: 'packages/flotilla/src/features/sagas/replay.ts',
+		file: 'packages/flotilla/src/features/sagas/model/replay.ts',
 		changes: [['next.number < entry.number', 'next.number > entry.number']],
 		simulations: [guidedTrips],
 	},
 	{
 		name: 'compensation before it was journaled',
 		story: 'The decision follows from the journal, so it need not be in it.',
-		file: 'packages/flotilla/src/features/sagas/saga-recorder.ts',
+		file: 'packages/flotilla/src/features/sagas/runner/record.ts',
 		changes: [
 			[
 				"await this.#enter(saga, journal, { state: 'compensating', outcome, isOwned: true });",
@@ -310,7 +310,7 @@ export const bank: readonly Mutant[] = [
 	{
 		name: 'epoch not checked',
 		story: 'An instance runs only sagas that it owns, so it may write their journals.',
-		file: 'packages/flotilla/src/features/sagas/saga-store.ts',
+		file: 'packages/flotilla/src/features/sagas/store/rows.ts',
 		changes: [
 			[' and owner = $', " and '' <> $"],
 			['{owner} and epoch = $', '{owner} and 0 <> $'],
@@ -320,14 +320,14 @@ export const bank: readonly Mutant[] = [
 	{
 		name: 'compensation in forward order',
 		story: 'The steps are compensated as the journal lists them.',
-		file: 'packages/flotilla/src/features/sagas/journal.ts',
+		file: 'packages/flotilla/src/features/sagas/model/journal.ts',
 		changes: [['.toReversed()', '']],
 		simulations: [trips],
 	},
 	{
 		name: 'blind compensation of an unknown step',
 		story: 'A step that fails has had no effect, so the steps before it are compensated.',
-		file: 'packages/flotilla/src/features/sagas/saga.ts',
+		file: 'packages/flotilla/src/features/sagas/model/saga.ts',
 		changes: [
 			[
 				'			return afterFailures(before, [ending, ...(ending.others ?? [])], retries);',
@@ -847,7 +847,7 @@ export const bank: readonly Mutant[] = [
 	{
 		name: 'job runs without its schema version',
 		story: 'The sender of a job calls the command itself, so the input has its version.',
-		file: 'packages/flotilla/src/features/jobs/job-attempt.ts',
+		file: 'packages/flotilla/src/features/jobs/runner/attempt.ts',
 		changes: [['			schemaVersion,\n', '']],
 		simulations: [units],
 	},

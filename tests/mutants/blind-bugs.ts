@@ -85,7 +85,7 @@ export const blindBugs: readonly Mutant[] = [
 	{
 		name: 'a saga misses one signal before its pause',
 		story: 'The count of signals includes the one for which the saga waits.',
-		file: 'packages/flotilla/src/features/sagas/saga-store.ts',
+		file: 'packages/flotilla/src/features/sagas/store/rows.ts',
 		changes: [['case when signals > ', 'case when signals - 1 > ']],
 		simulations: ['a signal wakes a saga that is about to wait'],
 	},

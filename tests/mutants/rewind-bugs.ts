@@ -31,7 +31,7 @@ export const rewindBugs: readonly Mutant[] = [
 	{
 		name: 'rewind: saga continues from memory',
 		story: 'The saga still has this owner and this epoch, so its journal is the one in memory.',
-		file: `${directory}/sagas/saga-runner.ts`,
+		file: `${directory}/sagas/runner/run.ts`,
 		changes: [
 			['saga.breaks = this.#parts.unit.database.continuity?.breaks;', ''],
 			['this.abort(saga.id);', 'void saga;'],
@@ -41,7 +41,7 @@ export const rewindBugs: readonly Mutant[] = [
 	{
 		name: 'rewind: outcome of a job outlives its effect',
 		story: 'The call of the job has returned, so the job can be deleted when the database is back.',
-		file: `${directory}/jobs/job-dispatcher.ts`,
+		file: `${directory}/jobs/runner/dispatcher.ts`,
 		changes: [
 			['this.#claimed.forget();', ''],
 			['database.continuity?.breaks !== breaks', 'breaks === -1'],

@@ -16,7 +16,7 @@ export const tenantBugs: readonly Mutant[] = [
 	{
 		name: 'saga inherits an async context',
 		story: 'A saga has its own call, so it does not matter which code starts it.',
-		file: `${directory}/features/sagas/saga-runner.ts`,
+		file: `${directory}/features/sagas/runner/run.ts`,
 		changes: [['this.#parts.host.clock.detach(() => this.#run(stored));', 'this.#run(stored);']],
 		simulations,
 	},

@@ -91,8 +91,12 @@ export {
 	JobFilter,
 	JobSummary,
 	JobsAdmin,
-} from './features/jobs/admin-contract.ts';
-export { type ByCommand, type LaneSummary, LanesAdmin } from './features/jobs/lanes-contract.ts';
+} from './features/jobs/admin/admin-contract.ts';
+export {
+	type ByCommand,
+	type LaneSummary,
+	LanesAdmin,
+} from './features/jobs/admin/lanes-contract.ts';
 export { LockStatus, LocksAdmin } from './features/locks/admin-contract.ts';
 export {
 	type ProjectionProgress,
@@ -112,7 +116,7 @@ export {
 	type SagaStepDetails,
 	SagaSummary,
 	SagasAdmin,
-} from './features/sagas/admin-contract.ts';
+} from './features/sagas/admin/admin-contract.ts';
 export {
 	type TransactionDecision,
 	TransactionInDoubt,

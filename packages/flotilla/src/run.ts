@@ -1,7 +1,7 @@
 // Runs apps, and their supporting processes.
 
 export type { PendingMigration } from './database/migrations/migrate.ts';
-export type { ReplayVerdict } from './features/sagas/replay-check.ts';
+export type { ReplayVerdict } from './features/sagas/runner/replay-check.ts';
 export type { Address, TlsOptions } from './host/network.ts';
 export { type Endpoint, type Registry, staticRegistry } from './host/registry.ts';
 export { readWhole, writeWhole } from './host/whole-file.ts';

@@ -6,7 +6,7 @@ import { app, contract, service } from 'flotilla';
 import { adminClient, JobsAdmin } from 'flotilla/admin';
 import { run } from 'flotilla/run';
 import { z } from 'zod';
-import { StoredTimings } from '../../../packages/flotilla/src/features/jobs/stored-timings.ts';
+import { StoredTimings } from '../../../packages/flotilla/src/features/jobs/model/stored-timings.ts';
 import { oddErrors, Replay } from '../sagas/testing-replay.ts';
 
 /** An app that closes the books every five minutes. The clock of a replay begins at 22:13. */

@@ -1,6 +1,6 @@
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import { nearest } from '../errors/nearest.ts';
-import { checkLaneOverrides } from '../features/jobs/lane-overrides.ts';
+import { checkLaneOverrides } from '../features/jobs/model/lane-overrides.ts';
 import type { Host } from '../host/host.ts';
 import { checkProcessTokens, checkTokens, namesFile, type Tokens } from '../host/secrets.ts';
 import { nodeHost } from '../node/node-host.ts';

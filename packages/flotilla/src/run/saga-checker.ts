@@ -1,4 +1,4 @@
-import type { ReplayVerdict } from '../features/sagas/replay-check.ts';
+import type { ReplayVerdict } from '../features/sagas/runner/replay-check.ts';
 import { nodeHost } from '../node/node-host.ts';
 import { secretReader } from '../node/secret-file.ts';
 import type { App } from '../service/app.ts';
@@ -28,7 +28,7 @@ export function sagaChecker(
 	const limits = resolveLimits(options.limits);
 	const checkers = new Map<string, Promise<(journal: string) => Promise<ReplayVerdict>>>();
 	const open = async (service: Service) => {
-		const { checkerOf } = await import('../features/sagas/offline-check.ts');
+		const { checkerOf } = await import('../features/sagas/runner/offline-check.ts');
 		const settings = await readSettings(app, [service], options.settings, host);
 		const { encryptionKey: setting } = options;
 		const keys = setting && secretReader("'encryptionKey'", setting)();

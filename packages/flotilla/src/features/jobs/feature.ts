@@ -10,18 +10,18 @@ import type { AnyImplementation, Service } from '../../service/service.ts';
 import { StoredCommands } from '../../service/stored-commands.ts';
 import type { Feature } from '../../service/uses.ts';
 import type { UnitOfWork } from '../../work/unit-of-work.ts';
-import { Enqueuer } from './enqueuer.ts';
-import { JobCount } from './job-count.ts';
-import type { JobDispatcher, JobDispatcherParts } from './job-dispatcher.ts';
-import { hasJobs } from './job-store.ts';
-import type { AdministeredLanes } from './lane-administration.ts';
-import { commandsOf, laneOptionsOf } from './lane-overrides.ts';
-import { jobsMigrations } from './migration.ts';
-import { QueueClock } from './queue-clock.ts';
-import type { Schedule } from './schedule.ts';
-import { schedulesOf } from './schedules-of.ts';
-import { findUnreadable } from './stored-jobs.ts';
-import { StoredTimings } from './stored-timings.ts';
+import type { AdministeredLanes } from './admin/lane-administration.ts';
+import { commandsOf, laneOptionsOf } from './model/lane-overrides.ts';
+import type { Schedule } from './model/schedule.ts';
+import { schedulesOf } from './model/schedules-of.ts';
+import { StoredTimings } from './model/stored-timings.ts';
+import { JobCount } from './runner/count.ts';
+import type { JobDispatcher, JobDispatcherParts } from './runner/dispatcher.ts';
+import { Enqueuer } from './runner/enqueuer.ts';
+import { QueueClock } from './runner/queue-clock.ts';
+import { jobsMigrations } from './store/migrations.ts';
+import { hasJobs } from './store/queue.ts';
+import { findUnreadable } from './store/stored-jobs.ts';
 
 /** The jobs of one service. */
 interface Queue extends JobDispatcherParts {
@@ -61,21 +61,21 @@ class Jobs implements FeatureInstance {
 
 	async admin(): Promise<Administrations> {
 		const [{ administerJobs }, { administerLanes }, queues] = await Promise.all([
-			import('./administration.ts'),
-			import('./lane-administration.ts'),
+			import('./admin/administration.ts'),
+			import('./admin/lane-administration.ts'),
 			this.#administered(),
 		]);
 		return [administerJobs(queues), administerLanes(queues)];
 	}
 
 	async failedWork(): Promise<FailedWorkStores> {
-		const { failedJobs } = await import('./administration.ts');
+		const { failedJobs } = await import('./admin/administration.ts');
 		return failedJobs(await this.#administered());
 	}
 
 	async #administered(): Promise<ReadonlyMap<string, AdministeredLanes>> {
 		const { clock } = this.#parts.host;
-		const { JobDispatcher } = await import('./job-dispatcher.ts');
+		const { JobDispatcher } = await import('./runner/dispatcher.ts');
 		const queues = [...this.#queues].map(([service, queue]) => {
 			const { database, needed, schedules, optionsOf } = queue;
 			const dispatcher = (): JobDispatcher => {
@@ -99,7 +99,7 @@ class Jobs implements FeatureInstance {
 			const { schedules, needed, database } = queue;
 			if (needed.size + schedules.size === 0 && !(await database.snapshot(hasJobs))) continue;
 			const { clock } = this.#parts.host;
-			const { JobDispatcher } = await imported(clock, import('./job-dispatcher.ts'));
+			const { JobDispatcher } = await imported(clock, import('./runner/dispatcher.ts'));
 			queue.dispatcher ??= new JobDispatcher(queue);
 			queue.dispatcher.start();
 		}

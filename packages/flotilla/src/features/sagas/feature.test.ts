@@ -22,7 +22,7 @@ import type { Call, Environment } from '../../service/environment.ts';
 import { type FeatureFactory, type FeatureParts, feature } from '../../service/feature.ts';
 import type { Saga } from '../../service/saga.ts';
 import { service } from '../../service/service.ts';
-import { administerSagas } from './administration.ts';
+import { administerSagas } from './admin/administration.ts';
 import { sagaLimits } from './limits.ts';
 
 const Trip = z.object({ id: z.string() });

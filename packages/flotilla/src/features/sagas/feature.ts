@@ -17,10 +17,10 @@ import type { Peer } from '../../transport/incoming-request.ts';
 import { boundMembers } from '../../work/bound-members.ts';
 import { callingCommand, callingContext, requireDatabase } from '../../work/calling-context.ts';
 import type { CommandRunner } from '../../work/command.ts';
-import type { AdministeredSagas } from './administration.ts';
-import { livingSagas, livingSagasHandler } from './living-sagas.ts';
-import { sagasMigrations } from './migration.ts';
-import type { RunningService, ServiceSagas } from './service-sagas.ts';
+import type { AdministeredSagas } from './admin/administration.ts';
+import { livingSagas, livingSagasHandler } from './runner/living-sagas.ts';
+import type { RunningService, ServiceSagas } from './runner/service-sagas.ts';
+import { sagasMigrations } from './store/migrations.ts';
 
 /** The sagas feature: `saga`, `sagaStatus`, `sagaResult`, and `t.startSaga`, `t.signal` and `t.cancelSaga`. */
 export const sagas: Feature = feature({
@@ -98,7 +98,7 @@ class SagasFeature implements FeatureInstance {
 	async #load(): Promise<void> {
 		const { services, units, host } = this.#parts;
 		if (units.size === 0) return;
-		const { ServiceSagas } = await imported(host.clock, import('./service-sagas.ts'));
+		const { ServiceSagas } = await imported(host.clock, import('./runner/service-sagas.ts'));
 		for (const service of services) {
 			const { name } = service.contract;
 			const [unit, callers] = [units.get(name), this.#callers.get(name)];
@@ -112,12 +112,12 @@ class SagasFeature implements FeatureInstance {
 	}
 
 	async admin(): Promise<Administration> {
-		const { administerSagas } = await import('./administration.ts');
+		const { administerSagas } = await import('./admin/administration.ts');
 		return administerSagas(await this.#administered());
 	}
 
 	async failedWork(): Promise<FailedWorkStores> {
-		const { failedSagas } = await import('./administration.ts');
+		const { failedSagas } = await import('./admin/administration.ts');
 		return failedSagas(await this.#administered());
 	}
 

@@ -1,0 +1,194 @@
+import { serverNow } from '../../../database/clocks/shared-clock.ts';
+import { batched, rowSource } from '../../../database/rows/batched-rows.ts';
+import { issue } from '../../../database/session/issue.ts';
+import { setBased } from '../../../database/statements/set-based.ts';
+import { type Sql, sql } from '../../../database/statements/sql.ts';
+import type { BatchKind, SqlSession } from '../../../host/database.ts';
+import { longestRetryDelayMs, storablePolicy } from '../../../work/retry-policy.ts';
+import { jobLimits } from '../limits.ts';
+import type { NewJob } from '../model/job.ts';
+import { jobKeyPrefix, keyOfRun } from '../model/schedule.ts';
+import { firstState } from './key-order.ts';
+import { priorities } from './rows.ts';
+
+/** Rows per insert statement, to save round trips. */
+const rowsAtOnce = 100;
+
+/** The state of a rejected job, as an SQL literal. */
+export const storedRejected: Sql = sql`'refused'`;
+
+/** A new job with its place in line, if it is due, and the worker that claims it, if there is one. */
+export type PlacedJob = NewJob & { readonly place?: number; readonly worker?: string };
+
+/** Inserts jobs in the transaction that sends them. @param now The current time, as a piece of SQL. */
+export function insertJobs(session: SqlSession, jobs: readonly PlacedJob[], now: Sql): void {
+	for (let first = 0; first < jobs.length; first += rowsAtOnce) {
+		const rows = jobs.slice(first, first + rowsAtOnce).map(rowOf);
+		const values = rows.map((row) => valuesOf(row, now));
+		const statement = sql`${intoJobs} values ${values.reduce((left, row) => sql`${left}, ${row}`)}`;
+		issue(session, batched(statement, { kind: newJobs, rows }));
+	}
+}
+
+/** Inserts a job, unless one with its job key exists. Returns whether it has. */
+export async function insertIfNew(session: SqlSession, job: PlacedJob, now: Sql): Promise<boolean> {
+	const { changes } = await session.query(sql`
+		${intoJobs} values ${valuesOf(rowOf(job), now)} on conflict (job_key) where job_key is not null do nothing`);
+	return changes > 0;
+}
+
+/** The idempotency key of a new job, or of the first run of a new schedule. */
+export function firstKeyOf(job: NewJob): string {
+	const runMs = firstRunMs(job);
+	return runMs === undefined ? `${jobKeyPrefix}${job.id}` : keyOfRun(job.id, runMs);
+}
+
+function firstRunMs({ schedule, due }: NewJob): number | undefined {
+	return schedule !== undefined && due !== 'now' && 'atMs' in due ? due.atMs : undefined;
+}
+
+const intoJobs = sql`
+	insert into flotilla_jobs (id, service, operation, ordering_key, input, context,
+		idempotency_key, priority, state, due_ms, attempts, error, sent_at_ms, schema_version, retry,
+		place, worker, started_ms, group_key, job_key, schedule, version, since_version, run_ms)`;
+
+function rowOf(job: PlacedJob) {
+	const { id, service, operation, input, context, due } = job;
+	return {
+		id,
+		service,
+		operation,
+		ordering_key: job.orderingKey,
+		input,
+		context,
+		idempotency_key: firstKeyOf(job),
+		priority: priorities.indexOf(job.priority),
+		state: firstState(job),
+		// 0 for a job that is due at once: then it is due even if a clock is set back.
+		at_ms: due === 'now' ? 0 : 'atMs' in due ? due.atMs : undefined,
+		after_ms: due !== 'now' && 'afterMs' in due ? due.afterMs : undefined,
+		sent_at_ms: job.sentAtMs,
+		schema_version: job.schemaVersion,
+		retry: job.retry && JSON.stringify(storablePolicy(job.retry)),
+		place: job.place,
+		worker: job.worker,
+		started_ms: job.worker === undefined ? undefined : job.place,
+		group_key: job.group,
+		job_key: job.jobKey,
+		schedule: job.schedule,
+		version: job.versions.version,
+		since_version: job.versions.since,
+		run_ms: firstRunMs(job),
+	};
+}
+
+type JobRow = ReturnType<typeof rowOf>;
+
+function valuesOf(row: JobRow, now: Sql): Sql {
+	const dueMs = row.at_ms ?? sql`${now} + ${row.after_ms}`;
+	return sql`(${row.id}, ${row.service}, ${row.operation}, ${row.ordering_key}, ${row.input}, ${row.context},
+		${row.idempotency_key}, ${row.priority}, ${row.state}, ${dueMs}, 0, '', ${row.sent_at_ms},
+		${row.schema_version}, ${row.retry}, ${row.place}, ${row.worker}, ${row.started_ms},
+		${row.group_key}, ${row.job_key}, ${row.schedule}, ${row.version}, ${row.since_version}, ${row.run_ms})`;
+}
+
+const jobRows = rowSource<JobRow>({
+	id: 'text',
+	service: 'text',
+	operation: 'text',
+	ordering_key: 'text',
+	input: 'text',
+	context: 'text',
+	idempotency_key: 'text',
+	priority: 'bigint',
+	state: 'text',
+	at_ms: 'bigint',
+	after_ms: 'bigint',
+	sent_at_ms: 'bigint',
+	schema_version: 'bigint',
+	retry: 'text',
+	place: 'bigint',
+	worker: 'text',
+	started_ms: 'bigint',
+	group_key: 'text',
+	job_key: 'text',
+	schedule: 'text',
+	version: 'bigint',
+	since_version: 'bigint',
+	run_ms: 'bigint',
+});
+
+const newJobs: BatchKind<JobRow> = {
+	tables: ['flotilla_jobs'],
+	write: (rows, dialect) => sql`
+		${intoJobs}
+		select id, service, operation, ordering_key, input, context, idempotency_key, priority, state,
+			coalesce(at_ms, ${serverNow(dialect)} + after_ms), 0, '', sent_at_ms, schema_version, retry,
+			place, worker, started_ms, group_key, job_key, schedule, version, since_version, run_ms
+		from ${jobRows(rows, dialect)}`,
+};
+
+/**
+ * Makes the jobs that have failed due now, and those with a key that were due before a clock was set back:
+ * they hold up others. A delay that the job's own policy has chosen stays.
+ */
+export async function retryFailed(session: SqlSession, now: Sql): Promise<void> {
+	await session.query(
+		setBased(sql`
+		update flotilla_jobs set due_ms = ${now}
+		where state in ('waiting', 'behind') and due_ms > ${now}
+			and (attempts > 0 or ordering_key is not null)
+			and (attempts = 0 or retry is null or due_ms > ${now} + ${longestRetryDelayMs})`),
+	);
+}
+
+export async function hasJobs(session: SqlSession): Promise<boolean> {
+	const { rows } = await session.query(sql`select 1 as found from flotilla_jobs limit 1`);
+	return rows.length > 0;
+}
+
+/** The number of jobs by their state. */
+export interface JobCounts {
+	/** Those that run, or could run now. */
+	readonly due: number;
+	/** Those whose time is yet to come. */
+	readonly delayed: number;
+	/** Those whose last attempt has failed, and that have another one. */
+	readonly retrying: number;
+	/** Those that wait for an operator. */
+	readonly failed: number;
+}
+
+/** The state of a job as operators and metrics see it, a key of `JobCounts`. */
+export const shownState = (now: Sql): Sql => sql`
+	case when state in ('parked', ${storedRejected}) then 'failed' when attempts > 0 then 'retrying'
+		when due_ms <= ${now} then 'due' else 'delayed' end`;
+
+/** `due_ms` is 0 for a job without a delay, and `at` may lie in the past. */
+const dueSince = sql`case when due_ms > sent_at_ms then due_ms else sent_at_ms end`;
+
+/** `waitedMs` is the longest time for which a job has been due without its first attempt. */
+export async function countJobs(
+	session: SqlSession,
+	now: Sql,
+): Promise<JobCounts & { readonly waitedMs: number }> {
+	const { rows } = await session.query(sql`
+		select ${shownState(now)} as shown, count(*) as jobs,
+			${now} - min(case when started_ms is null then ${dueSince} end) as waited_ms
+		from flotilla_jobs group by 1`);
+	const counts = Object.fromEntries(rows.map(({ shown, jobs }) => [shown, Number(jobs)]));
+	const waitedMs = Number(rows.find(({ shown }) => shown === 'due')?.waited_ms ?? 0);
+	return { due: 0, delayed: 0, retrying: 0, failed: 0, ...counts, waitedMs };
+}
+
+/** Deletes some of the jobs that ended with a declared error long ago. */
+export async function deleteRejected(
+	session: SqlSession,
+	now: Sql,
+	retentionMs: number,
+): Promise<void> {
+	await session.query(sql`
+		delete from flotilla_jobs where entry in (
+			select entry from flotilla_jobs where state = ${storedRejected} and due_ms < ${now} - ${retentionMs}
+			limit ${jobLimits.readBatchSize})`);
+}

@@ -1,0 +1,22 @@
+import type { Peers } from '../../../transport/discovery/peers.ts';
+
+/** The handler that says which sagas of a service have not ended. */
+export const livingSagasHandler = 'living-sagas';
+
+/** Asks the services of sagas which of these have not ended. A saga whose service cannot be asked counts as living. */
+export async function livingSagas(
+	sagas: readonly string[],
+	peers: Pick<Peers, 'request'>,
+): Promise<ReadonlySet<string>> {
+	const byService = Map.groupBy(sagas, (saga) => saga.slice(0, saga.indexOf('/')));
+	const living = [...byService].map(async ([service, ofService]) => {
+		try {
+			const body = JSON.stringify({ service, sagas: ofService });
+			const response = await peers.request({ service }, livingSagasHandler, body);
+			return JSON.parse(new TextDecoder().decode(response)) as readonly string[];
+		} catch {
+			return ofService;
+		}
+	});
+	return new Set((await Promise.all(living)).flat());
+}

@@ -1,0 +1,187 @@
+import type { CallContext } from '../../../call/call-context.ts';
+import type { Context } from '../../../context/context.ts';
+import { uuidV7 } from '../../../context/identifiers.ts';
+import type { Owner } from '../../../context/tenant-ids.ts';
+import type { Operation } from '../../../contract/compile-operations.ts';
+import { TenantIds } from '../../../database/migrations/tenant-ids.ts';
+import { separateReads } from '../../../database/session/single-statement.ts';
+import type { Database } from '../../../host/database.ts';
+import type { FeatureParts, WithMiddleware } from '../../../service/feature.ts';
+import { loggerOf } from '../../../service/running-service.ts';
+import type { SagaStatus } from '../../../service/saga-control.ts';
+import type { ServedVersions } from '../../../service/served-versions.ts';
+import type { AnyImplementation, Service } from '../../../service/service.ts';
+import { StoredCommands } from '../../../service/stored-commands.ts';
+import type { CommandRunner } from '../../../work/command.ts';
+import type { DeferredResults } from '../../../work/deferred-results.ts';
+import type { UnitOfWork } from '../../../work/unit-of-work.ts';
+import type { AdministeredSagas } from '../admin/administration.ts';
+import { isSagaId } from '../model/input-checks.ts';
+import { CodeVersions } from '../store/code-versions.ts';
+import { sagaIds } from '../store/earlier-ids.ts';
+import { findLiving } from '../store/idle-sagas.ts';
+import { terminateSagas } from '../store/interventions.ts';
+import type { CallerRecord } from '../store/respond.ts';
+import type { BegunSaga } from '../store/rows.ts';
+import { awaitResult, endKey, readStatus, sagaNotFound } from './await-result.ts';
+import { SagaCount } from './count.ts';
+import { checkSagasAtStart } from './deploy-check.ts';
+import { type Attempts, type HandleParts, handlePartsOf, orchestrate } from './handle.ts';
+import { SagaOwners } from './owners.ts';
+import { SagaRecorder } from './record.ts';
+import { SagaKeeper } from './resume.ts';
+import { SagaRunner } from './run.ts';
+import { SagaStarter } from './start.ts';
+import { behindMiddleware } from './start-middleware.ts';
+import { sagaCommandsOf } from './step-calls.ts';
+import { SagaTransaction } from './transaction-members.ts';
+
+/** Notifies the other processes of a database about sagas that can resume. */
+const sagasMessage = 'sagas';
+
+/** A service that has a database, after its implementation was created. */
+export interface RunningService {
+	readonly service: Service;
+	readonly unit: UnitOfWork;
+	/** Runs its commands, which wait for their sagas. */
+	readonly callers: CommandRunner;
+	readonly implementation: AnyImplementation;
+	readonly withMiddleware: WithMiddleware;
+}
+
+/** The sagas of one service in this process. */
+export class ServiceSagas {
+	readonly keeper: SagaKeeper;
+	readonly administered: AdministeredSagas;
+	readonly #database: Database;
+	readonly #ids: TenantIds;
+	readonly #results: DeferredResults;
+	readonly #handleParts: HandleParts;
+	readonly #starter: SagaStarter;
+	readonly #attempts: Attempts = new WeakMap();
+	readonly #checkParts: Parameters<typeof checkSagasAtStart>[1];
+
+	constructor(running: RunningService, parts: FeatureParts) {
+		const { service, unit, callers, implementation, withMiddleware } = running;
+		const { host, telemetry, peers, limits, calls } = parts;
+		const { database, cipher } = unit;
+		const { clock } = host;
+		const log = loggerOf(telemetry, service.contract.name);
+		const commands = sagaCommandsOf(service, implementation);
+		const attempts = this.#attempts;
+		const versions = new CodeVersions(database, clock, parts.codeVersion);
+		const ids = new TenantIds(sagaIds, database);
+		const common = {
+			versions,
+			ids,
+			database,
+			cipher,
+			host,
+			clock,
+			telemetry,
+			log,
+			limits,
+			commands,
+			attempts,
+		};
+		const owner = `${peers.instance}/${uuidV7(clock, host.random)}`;
+		const isBusy = (): boolean => this.keeper.isBusy;
+		const owners = database.shared
+			? new SagaOwners({ database, clock, name: owner, leaseMs: limits.leaseMs, isBusy })
+			: undefined;
+		const released = (): void => this.keeper.wake();
+		const count = new SagaCount(common);
+		const recorder = new SagaRecorder({ ...common, onEnded: (...ended) => this.#ended(...ended) });
+		const runner = new SagaRunner({
+			...common,
+			commands: behindMiddleware(commands, attempts, withMiddleware),
+			unit,
+			recorder,
+			calls,
+			needed: new StoredCommands(parts.app, Object.values(service.needs)),
+			spans: telemetry.spans,
+			released,
+			drained: () => this.#results.leave(),
+		});
+		const owned = { ...common, owner, owners, runner, count };
+		const starter = new SagaStarter({ ...owned, callers, recorder, released });
+		this.#database = database;
+		this.#ids = ids;
+		this.#results = callers.deferredResults;
+		this.keeper = new SagaKeeper({ ...owned, starter, version: service.contract.version });
+		this.#handleParts = handlePartsOf(service, limits);
+		this.#starter = starter;
+		this.#checkParts = common;
+		const wakeAll = (): void => {
+			released();
+			database.notify(sagasMessage);
+		};
+		this.administered = {
+			database,
+			clock,
+			terminate: (session, ids, reason) =>
+				terminateSagas(session, ids, reason, recorder.responseParts),
+			wake: () => {
+				wakeAll();
+				this.#results.recheckAll();
+			},
+		};
+		const ofTransactions = { ...common, starter, commands: this.#handleParts.commands, wakeAll };
+		unit.join({
+			begin: (context, session, _t, nesting) =>
+				new SagaTransaction(ofTransactions, context, session, nesting),
+		});
+		database.onNotify((message) => {
+			// An empty message means that any other one may have been lost.
+			if (message === sagasMessage || message === '') released();
+		});
+	}
+
+	/** See `checkSagasAtStart`. */
+	check(): Promise<void> {
+		return checkSagasAtStart(this.#database, this.#checkParts);
+	}
+
+	/** Implements `saga`: a caller begins one, and an attempt runs its code. */
+	run(call: CallContext, work: (s: unknown) => unknown): unknown {
+		const current = this.#attempts.get(call);
+		if (current !== undefined) return orchestrate(call, current, work, this.#handleParts);
+		return this.#starter.beginCall(call);
+	}
+
+	/** Implements `sagaResult`. */
+	async result(
+		command: Operation,
+		{ id, whose }: { readonly id: string; readonly whose: Owner },
+		context: Context,
+	): Promise<unknown> {
+		if (!isSagaId(id)) throw sagaNotFound(command, id);
+		const found = await this.#ids.resolve(separateReads(this.#database), whose, id);
+		return awaitResult(this.#handleParts.versions.get(command.name) as ServedVersions, found.id, {
+			database: this.#database,
+			results: this.#results,
+			cipher: this.#checkParts.cipher,
+			context,
+		});
+	}
+
+	/** Implements `sagaStatus`. */
+	async status(id: string, whose: Owner): Promise<SagaStatus | undefined> {
+		if (!isSagaId(id)) return undefined;
+		return this.#database.snapshot(async (session) =>
+			readStatus(session, (await this.#ids.resolve(session, whose, id)).id),
+		);
+	}
+
+	/** See `findLiving`. */
+	living(ids: readonly string[]): Promise<readonly string[]> {
+		return this.#database.snapshot((session) => findLiving(session, ids));
+	}
+
+	/** Wakes those in this process that wait for a saga. */
+	#ended({ id, parent }: BegunSaga, caller: CallerRecord | undefined): void {
+		if (caller !== undefined) this.#results.recorded(caller.key, caller.record);
+		this.#results.recorded(endKey(id));
+		if (parent !== undefined) this.keeper.wake();
+	}
+}

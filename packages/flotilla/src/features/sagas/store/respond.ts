@@ -1,0 +1,103 @@
+import { digestOf } from '../../../call/input-digest.ts';
+import {
+	overlap,
+	type StoredResponse,
+	type VersionRange,
+} from '../../../call/operation-versions.ts';
+import {
+	clientOrigin,
+	identityOfWork,
+	lastingAddress,
+	traitsOf,
+} from '../../../context/identity.ts';
+import { readOrigin } from '../../../context/origin.ts';
+import type { Sql } from '../../../database/statements/sql.ts';
+import type { Cryptography } from '../../../host/cryptography.ts';
+import type { SqlSession } from '../../../host/database.ts';
+import type { ServedVersions } from '../../../service/served-versions.ts';
+import { recordIn, succeeded } from '../../../work/command-record.ts';
+import { commandKey } from '../../../work/idempotency-key.ts';
+import type { CommandForms, IdempotencyRecord } from '../../../work/idempotency-record.ts';
+import { encryptedRecord } from '../../../work/idempotency-record.ts';
+import { type RecordKey, replaceRecord } from '../../../work/idempotency-store.ts';
+import type { ResultCipher } from '../../../work/result-cipher.ts';
+import { type BegunSaga, inputOf } from './rows.ts';
+import { signalParent } from './signals.ts';
+
+/** The result or the error with which a saga ends. */
+export interface SagaResponse extends StoredResponse {
+	/** The major versions in which it means what its code has meant. Absent in the platform's errors, and in the data of 0.1. */
+	readonly versions?: VersionRange | undefined;
+}
+
+/** The idempotency record of the command that has called a saga. */
+export interface CallerRecord {
+	readonly key: RecordKey;
+	readonly record: IdempotencyRecord;
+}
+
+export interface ResponseParts {
+	readonly now: Sql;
+	readonly crypto: Cryptography;
+	readonly cipher: ResultCipher;
+	/** The expiry time of a new record. */
+	readonly expiresAtMs: number;
+	/** By lasting address. */
+	readonly commands: ReadonlyMap<string, { readonly versions: ServedVersions }>;
+}
+
+/**
+ * Gives the response of a saga to the command or the parent that waits for it, in the transaction that ends the saga. It needs
+ * none of the saga's code. Returns the record of the command, if there is one.
+ */
+export async function respond(
+	session: SqlSession,
+	saga: BegunSaga,
+	response: SagaResponse,
+	{ now, crypto, cipher, expiresAtMs, commands }: ResponseParts,
+): Promise<CallerRecord | undefined> {
+	await signalParent(session, saga, cipher.encrypt(JSON.stringify(response)), now);
+	const { idempotencyKey, operation, caller } = saga;
+	if (caller === undefined) return undefined;
+	const { principal } = readOrigin(saga.context);
+	const identity = identityOfWork(operation, principal, caller.origin);
+	const call = {
+		identity,
+		principal,
+		idempotencyKey,
+		takesGuests: false,
+		priority: 'normal',
+	} as const;
+	const key = commandKey(call, undefined, crypto);
+	// A job has succeeded however its saga ends. When it is called again, it must not fail.
+	const isHidden = !traitsOf(caller.origin).awaitsResult && response.outcome !== succeeded;
+	const versions = commands.get(lastingAddress(operation))?.versions;
+	const called = { ...caller, inputDigest: inputDigestOf(saga, crypto) };
+	const record = recordIn(
+		inVersion(called, versions ?? called),
+		isHidden ? { outcome: succeeded, value: undefined } : response,
+		versions,
+	);
+	replaceRecord(session, key, encryptedRecord(record, cipher), expiresAtMs);
+	return { key, record };
+}
+
+/** The command that has called a saga, as the version that ends the saga sees it. */
+function inVersion(called: CommandForms, { version, since }: VersionRange): CommandForms {
+	const { inputDigest, older } = called;
+	if (version < called.version || overlap(called, { version, since }))
+		return { inputDigest, version, since, older };
+	return {
+		inputDigest: '',
+		version,
+		since,
+		older: older ?? { version: called.version, inputDigest },
+	};
+}
+
+/** The digest of the input with which a saga was called. */
+export function inputDigestOf(saga: BegunSaga, crypto: Cryptography): string {
+	const { idempotencyKey, caller } = saga;
+	const origin = caller?.origin ?? clientOrigin;
+	return saga.inputDigest ?? digestOf(inputOf(saga), { idempotencyKey, origin }, crypto);
+}

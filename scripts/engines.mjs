@@ -12,12 +12,10 @@ import {
 	chownSync,
 	existsSync,
 	globSync,
-	mkdirSync,
 	mkdtempSync,
 	openSync,
 	readFileSync,
 	rmSync,
-	writeFileSync,
 } from 'node:fs';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
@@ -132,11 +130,6 @@ const ENGINES = {
 		start: (path) => ({ environment: { FLOTILLA_OTEL_PYTHON: path } }),
 	},
 	prometheus: debian('prometheus', 'prometheus', 'FLOTILLA_PROMETHEUS'),
-	'node-24': {
-		find: () => globSync(join(root, '.flotilla/node-24/node_modules/node-*/bin/node'))[0],
-		install: installNode24,
-		start: (path) => ({ environment: { FLOTILLA_NODE_24: path } }),
-	},
 };
 
 function findIn(directories, binary) {
@@ -200,20 +193,6 @@ function packagesOf(directory) {
 		},
 		start: () => ({}),
 	};
-}
-
-/** Installs the package of this platform in a separate directory, apart from Node 26. */
-function installNode24() {
-	const { optionalDependencies } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
-	const suffix = `-${process.platform}-${process.arch}`;
-	const name = Object.keys(optionalDependencies).find((one) => one.endsWith(suffix));
-	if (name === undefined) return;
-	const directory = join(root, '.flotilla/node-24');
-	say(`installing ${name}@24 into ${directory} ...`);
-	mkdirSync(directory, { recursive: true });
-	writeFileSync(join(directory, 'package.json'), '{ "private": true }\n');
-	const args = ['install', '--ignore-scripts', '--no-audit', '--no-fund', `${name}@^24.21.0`];
-	spawnSync('npm', args, { cwd: directory, stdio: 'inherit' });
 }
 
 async function startOldestPostgres(initdb) {

@@ -8,7 +8,7 @@ const PARENT_EVERY_MS = 500;
 const bin = fileURLToPath(new URL('../node_modules/.bin', import.meta.url));
 
 /**
- * Runs a command with the tools of node_modules, `node` among them, and with the sources of the
+ * Runs a command with the tools of node_modules, and with the sources of the
  * packages. Passes signals on, and resolves with the exit code.
  */
 export function runCommand([command, ...args], environment = {}) {

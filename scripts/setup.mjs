@@ -6,7 +6,7 @@
 //   --pages        also bundles the browser pages whose sources have changed
 //   --benchmarks   also installs benchmarks/package-lock.json (NestJS, Moleculer)
 //
-// Runs on Node 20, without dependencies, and prints nothing when nothing is to do.
+// It has no dependencies, and prints nothing when nothing is to do.
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
@@ -15,13 +15,11 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { runCommand } from './run-command.mjs';
 
-const OLDEST_NODE = 24;
+const OLDEST_NODE = 26;
 const POLL_MS = 200;
 const FLAGS = ['--pages', '--benchmarks'];
 
 const root = fileURLToPath(new URL('..', import.meta.url));
-const modules = join(root, 'node_modules');
-const runtime = join(modules, '.bin', process.platform === 'win32' ? 'node.cmd' : 'node');
 // Outside of node_modules, which `npm ci` empties.
 const lock = join(root, '.flotilla', 'setup.lock');
 
@@ -34,12 +32,6 @@ const wantedStamp = (lockfile) =>
 		.update(readFileSync(lockfile))
 		.digest('hex');
 
-/** False also when node_modules came from another platform, or from --omit=optional. */
-function runtimeRuns() {
-	const shell = process.platform === 'win32';
-	return existsSync(runtime) && spawnSync(runtime, ['--version'], { shell }).status === 0;
-}
-
 /** Detects an install by hand: npm writes this file last. */
 function isInstalled(lockfile) {
 	const marker = join(lockfile, '../node_modules/.package-lock.json');
@@ -50,7 +42,7 @@ function isInstalled(lockfile) {
 function install(lockfile) {
 	const name = relative(root, lockfile);
 	console.error(`flotilla setup: installing the packages of ${name} (npm ci) ...`);
-	// npm stays on the Node that started it: the one in node_modules is being replaced.
+	// On Windows, `npm` by its name would need a shell.
 	const { npm_execpath: cli = '', npm_node_execpath: node } = process.env;
 	const fromNpm = node && basename(cli).startsWith('npm') && existsSync(cli);
 	const [command, ...prefix] = fromNpm ? [node, cli] : ['npm'];
@@ -63,23 +55,6 @@ function install(lockfile) {
 		`npm ci failed${error ? `: ${error.message}` : ` with exit code ${status}; its message is above`}.\n` +
 			'  - No network? The packages come from the npm registry or the npm cache.\n' +
 			`  - "Missing ... from lock file"? Run npm install beside ${name} and commit that file.`,
-	);
-}
-
-/** Makes `node` in npm scripts a Node that can run the platform. */
-function settleRuntime() {
-	if (runtimeRuns()) return;
-	const isOwn = process.execPath.startsWith(modules);
-	if (isOwn || Number.parseInt(process.versions.node, 10) < OLDEST_NODE) {
-		throw new Error(
-			`npm brought no Node that runs here, and this is Node ${process.version}.\n` +
-				'  - Installed with --omit=optional? Run npm ci without it.\n' +
-				`  - Alpine, or a rare platform? Install Node ${OLDEST_NODE} or later.`,
-		);
-	}
-	rmSync(runtime, { force: true });
-	console.error(
-		`flotilla setup: using Node ${process.version}, as npm brought none that runs here.`,
 	);
 }
 
@@ -124,10 +99,8 @@ async function synchronize(directory) {
 	if (isCurrent()) return;
 	await takeLock();
 	if (!isCurrent()) {
-		const isRoot = directory === root;
 		rmSync(stamp, { force: true });
-		if (!isInstalled(lockfile) || (isRoot && !runtimeRuns())) install(lockfile);
-		if (isRoot) settleRuntime();
+		if (!isInstalled(lockfile)) install(lockfile);
 		mkdirSync(dirname(stamp), { recursive: true });
 		writeFileSync(stamp, wantedStamp(lockfile));
 	}
@@ -135,6 +108,9 @@ async function synchronize(directory) {
 }
 
 async function main(args) {
+	if (Number.parseInt(process.versions.node, 10) < OLDEST_NODE) {
+		throw new Error(`this is Node ${process.versions.node}. Install Node ${OLDEST_NODE} or newer.`);
+	}
 	const start = args.findIndex((arg) => !FLAGS.includes(arg));
 	const flags = start === -1 ? args : args.slice(0, start);
 	const command = args.slice(flags.length);

@@ -15,14 +15,12 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 
-/** Stands in for npm: notes that it ran, takes its time, and links a Node as an install would. */
-const NPM = `import { appendFileSync, mkdirSync, rmSync, symlinkSync } from 'node:fs';
+/** Stands in for npm: notes that it ran, takes its time, and makes the directory of the packages. */
+const NPM = `import { appendFileSync, mkdirSync } from 'node:fs';
 appendFileSync('npm.log', process.argv.slice(2).join(' ') + '\\n');
 await new Promise((resolve) => setTimeout(resolve, 300));
 if (process.env.FAKE_NPM_FAILS) process.exit(9);
 mkdirSync('node_modules/.bin', { recursive: true });
-rmSync('node_modules/.bin/node', { force: true });
-symlinkSync(process.execPath, 'node_modules/.bin/node');
 `;
 
 class Checkout implements Disposable {
@@ -111,7 +109,7 @@ test('the lockfile of the repository has no framework that the benchmarks compar
 	assert.doesNotMatch(lockfile, /node_modules\/(?:@nestjs|moleculer)/);
 });
 
-test('the command runs on the installed Node, after the pages, and its exit code counts', async () => {
+test('the command runs with the installed tools, after the pages, and its exit code counts', async () => {
 	using checkout = new Checkout();
 	const pages = join(checkout.directory, 'scripts/pages.mjs');
 	writeFileSync(pages, "console.log('pages'); process.exitCode = Number(process.env.PAGES);");
@@ -125,6 +123,16 @@ test('the command runs on the installed Node, after the pages, and its exit code
 		output: 'pages\n',
 	});
 	assert.equal((await checkout.setup({}, ...command)).code, 3);
+});
+
+test('an older Node is told which one is required, and installs nothing', async () => {
+	using checkout = new Checkout();
+	const older = join(checkout.directory, 'older.cjs');
+	writeFileSync(older, "Object.defineProperty(process.versions, 'node', { value: '24.9.0' });");
+	const { code, output } = await checkout.setup({ NODE_OPTIONS: `--require=${older}` });
+	assert.equal(code, 1);
+	assert.match(output, /this is Node 24\.9\.0\. Install Node 26 or newer/);
+	assert.deepEqual(checkout.installs, []);
 });
 
 test('a signal reaches the command', async () => {

@@ -27,7 +27,7 @@ const parts = {
 	],
 	orms: ['tests/soak/orms.ts'],
 	release: [
-		'scripts/engines.mjs node-24 buildah release-tools -- node tests/packaging/release/rehearsal.ts',
+		'scripts/engines.mjs buildah release-tools -- node tests/packaging/release/rehearsal.ts',
 	],
 	everything: ['scripts/engines.mjs postgres -- node tests/soak/everything.ts'],
 };

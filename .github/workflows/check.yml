@@ -17,10 +17,9 @@ jobs:
       - uses: actions/checkout@v6
         with:
           persist-credentials: false
-      # Every npm script installs its packages and the Node that it runs on.
       - uses: actions/setup-node@v6
         with:
-          node-version: 20
+          node-version: 26
           cache: npm
       - run: npm run check
       - run: npm run audit

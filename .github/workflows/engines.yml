@@ -14,7 +14,7 @@ jobs:
     runs-on: ubuntu-latest
     # The scripts install the engines from Debian 12 as root. Tests of images and networks create namespaces.
     container:
-      image: node:20-bookworm
+      image: node:26-bookworm
       options: --privileged
     timeout-minutes: 90
     env:

@@ -33,7 +33,7 @@ jobs:
           fetch-depth: 0
       - uses: actions/setup-node@v6
         with:
-          node-version: 24
+          node-version: 26
       - name: Configure Git and npm
         run: |
           git config user.name 'github-actions[bot]'

@@ -9,7 +9,7 @@ const GOOD: Manifest = {
 	description: 'A package',
 	keywords: ['a'],
 	license: 'Apache-2.0',
-	engines: { node: '>=24' },
+	engines: { node: '>=26' },
 	sideEffects: false,
 	exports: { '.': { 'flotilla-src': '', types: '', default: '' } },
 	files: [

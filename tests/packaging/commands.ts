@@ -9,12 +9,6 @@ export interface Ended {
 	readonly output: string;
 }
 
-/** The versions of Node that the packages support, with a path if this machine has them. */
-export const nodes: readonly { readonly name: string; readonly path: string | undefined }[] = [
-	{ name: 'this Node', path: process.execPath },
-	{ name: 'Node 24', path: process.env.FLOTILLA_NODE_24 },
-];
-
 /**
  * Variables of npm's scripts and of this repository's tests, which another project would not have.
  */

@@ -16,7 +16,7 @@ const OTHERS = {
 	zod: devDependencies.zod,
 	typescript: devDependencies.typescript,
 	'typescript-5': 'npm:typescript@5.9.3',
-	'@types/node': '^24.0.0',
+	'@types/node': '^26.0.0',
 	...manifestOf('packages/orm/').peerDependencies,
 };
 

@@ -4,7 +4,7 @@ import { dirname, join, relative } from 'node:path';
 import { after, before, test } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import { fencesOf, fileOf } from '../docs/fences.ts';
-import { environmentOf, must, nodes } from './commands.ts';
+import { must } from './commands.ts';
 import { installAll, type PackedPackages, pack, root } from './consumer.ts';
 
 let packages: PackedPackages = {};
@@ -18,14 +18,6 @@ before(async () => {
 after(() => {
 	if (directory !== '') rmSync(directory, { recursive: true, force: true });
 });
-
-/** Runs a test on every supported version of Node. */
-function onEachNode(name: string, run: (env: NodeJS.ProcessEnv) => Promise<void>): void {
-	for (const { name: node, path } of nodes) {
-		const skip = path === undefined && 'FLOTILLA_NODE_24 is not set: npm run test:all sets it';
-		test(`${name}, under ${node}`, { skip }, () => run(environmentOf(path ?? '')));
-	}
-}
 
 const installedIn = (name: string): string => join(directory, 'node_modules', name);
 
@@ -110,7 +102,7 @@ test('every source map leads to a source that is there', () => {
 	}
 });
 
-onEachNode('every entry can be imported', async (env) => {
+test('every entry can be imported', async () => {
 	const names = entries();
 	assert.ok(names.length >= 11, names.join());
 	const example = `for (const name of ${JSON.stringify(names)}) {
@@ -119,23 +111,20 @@ onEachNode('every entry can be imported', async (env) => {
 		if (all.length === 0 && name !== '@flotilla/loader/register') throw new Error(name + ' exports nothing');
 	}`;
 	writeFileSync(join(directory, 'imports.mjs'), example);
-	await must('node imports.mjs', directory, env);
+	await must('node imports.mjs', directory);
 });
 
-onEachNode("the example of each package's page runs", async (env) => {
+test("the example of each package's page runs", async () => {
 	for (const [name, page] of readmes()) {
 		for (const example of writeExamples(page, `pages/${name}`)) {
-			await must(`node ${relative(directory, example)}`, directory, env);
+			await must(`node ${relative(directory, example)}`, directory);
 		}
 	}
 });
 
-onEachNode('the commands run', async (env) => {
-	assert.match(await must('npx flotilla --help', directory, env), /Usage: flotilla COMMAND/);
-	assert.match(
-		await must('npx flotilla explain tx-nested', directory, env),
-		/^FLOTILLA_TX_NESTED/m,
-	);
+test('the commands run', async () => {
+	assert.match(await must('npx flotilla --help', directory), /Usage: flotilla COMMAND/);
+	assert.match(await must('npx flotilla explain tx-nested', directory), /^FLOTILLA_TX_NESTED/m);
 	const simulation = `
 		import { simulation } from '@flotilla/simulator';
 		import { Counter } from './app.ts';
@@ -148,10 +137,7 @@ onEachNode('the commands run', async (env) => {
 		});`;
 	writeExamples(pathToFileURL(join(installedIn('@flotilla/simulator'), 'README.md')), 'sim');
 	writeFileSync(join(directory, 'sim/counting.sim.ts'), simulation);
-	assert.match(
-		await must('npx flotilla sim sim --seeds 3 --jobs 1', directory, env),
-		/Nothing found/,
-	);
+	assert.match(await must('npx flotilla sim sim --seeds 3 --jobs 1', directory), /Nothing found/);
 });
 
 test('a project that a command from tarballs makes brings along all that it needs', async () => {

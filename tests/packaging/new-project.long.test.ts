@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { promisify } from 'node:util';
 import { PersistentClient } from '../faults/crash/persistent-client.ts';
-import { environmentOf, must, nodes } from './commands.ts';
+import { environmentOf, must } from './commands.ts';
 import { emptyDirectory, newProject } from './consumer.ts';
 import { buildahIn, makeBase, runReadOnly, shopProject } from './image.ts';
 import { startInShell } from './running.ts';
@@ -22,45 +22,33 @@ before(async () => {
 
 after(() => rmSync(dirname(directory), { recursive: true, force: true }));
 
-for (const { name, path } of nodes) {
-	const skip = path === undefined && 'FLOTILLA_NODE_24 is not set: npm run test:all sets it';
-	const env = environmentOf(path ?? '');
+test(`a new project's tests and simulation pass`, async () => {
+	assert.match(await must('npm test', directory), /pass 3/);
+	// In CI, the tutorial runs all 20 seeds.
+	const seeds = process.env.FLOTILLA_FULL ? 20 : 2;
+	const simulated = await must(`npm run sim -- --seeds ${seeds} --jobs 1`, directory);
+	assert.match(simulated, new RegExp(`${seeds} runs[^]*Nothing found`));
+});
 
-	test(`a new project's tests and simulation pass, under ${name}`, { skip }, async () => {
-		assert.equal(await must('npx -c "node -v"', directory, env), await must('node -v', '/', env));
-		assert.match(await must('npm test', directory, env), /pass 3/);
-		// In CI, the tutorial runs all 20 seeds.
-		const seeds = process.env.FLOTILLA_FULL ? 20 : 2;
-		const simulated = await must(`npm run sim -- --seeds ${seeds} --jobs 1`, directory, env);
-		assert.match(simulated, new RegExp(`${seeds} runs[^]*Nothing found`));
-	});
+test(`a new project is called while it is developed`, async () => {
+	await using dev = startInShell('npm run dev -- --port 0', directory);
+	await dev.says(/npx flotilla call cards\.\w+ /);
+	const call = (text: string) => must(`npx flotilla call ${text} --json`, directory);
+	const card = 'ada';
+	await call(`cards.topUp '{"card":"${card}","amountMinor":1000}'`);
+	const paid = await call(`cards.pay '{"card":"${card}","amountMinor":350}'`);
+	assert.deepEqual(JSON.parse(paid), { card, balanceMinor: 650 });
+	await dev.stop('SIGINT');
+});
 
-	test(`a new project is called while it is developed, under ${name}`, { skip }, async () => {
-		await using dev = startInShell('npm run dev -- --port 0', directory, env);
-		await dev.says(/npx flotilla call cards\.\w+ /);
-		const call = (text: string) => must(`npx flotilla call ${text} --json`, directory, env);
-		const card = name.replaceAll(/\W/g, '-').toLowerCase();
-		await call(`cards.topUp '{"card":"${card}","amountMinor":1000}'`);
-		const paid = await call(`cards.pay '{"card":"${card}","amountMinor":350}'`);
-		assert.deepEqual(JSON.parse(paid), { card, balanceMinor: 650 });
-		await dev.stop('SIGINT');
-	});
-
-	test(`a new project runs in production and rejects anonymous calls, under ${name}`, {
-		skip,
-	}, async () => {
-		await using run = startInShell(
-			'node_modules/.bin/flotilla run --port 0 --json',
-			directory,
-			env,
-		);
-		const [, text = ''] = await run.says(/^(\{.*"url".*\})$/m);
-		const { url } = JSON.parse(text);
-		assert.equal((await fetch(`${url}/health/ready`)).status, 200);
-		assert.equal((await fetch(`${url}/v1/cards/ada`)).status, 401);
-		assert.equal(await run.stop('SIGTERM'), 0);
-	});
-}
+test(`a new project runs in production and rejects anonymous calls`, async () => {
+	await using run = startInShell('node_modules/.bin/flotilla run --port 0 --json', directory);
+	const [, text = ''] = await run.says(/^(\{.*"url".*\})$/m);
+	const { url } = JSON.parse(text);
+	assert.equal((await fetch(`${url}/health/ready`)).status, 200);
+	assert.equal((await fetch(`${url}/v1/cards/ada`)).status, 401);
+	assert.equal(await run.stop('SIGTERM'), 0);
+});
 
 test("a new project's types check, also those of the platform", async () => {
 	await must('npm run check', directory);

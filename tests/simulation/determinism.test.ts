@@ -7,8 +7,8 @@ import { hashes, hashesOf, seeds, shop } from './hashes.ts';
 
 test('same seed, same trace: in this process, in others, in another time zone and language', async () => {
 	const here = await hashes(seeds);
-	assert.equal(hashesOf(process.execPath), here);
-	assert.equal(hashesOf(process.execPath, { TZ: 'Asia/Tokyo', LANG: 'de_DE.UTF-8' }), here);
+	assert.equal(hashesOf(), here);
+	assert.equal(hashesOf({ TZ: 'Asia/Tokyo', LANG: 'de_DE.UTF-8' }), here);
 	const different = new Set(here.split('\n').map((line) => line.split(' ')[1]));
 	assert.equal(different.size, seeds.length + 1);
 });

@@ -28,8 +28,8 @@ export const seeds: readonly number[] = [1, 2, 3];
 const script = fileURLToPath(new URL('./hash.ts', import.meta.url));
 
 /** Returns the output of `hashes` from a separate process. */
-export function hashesOf(node: string, environment: Readonly<Record<string, string>> = {}): string {
-	return execFileSync(node, ['--conditions=flotilla-src', script, seeds.join(',')], {
+export function hashesOf(environment: Readonly<Record<string, string>> = {}): string {
+	return execFileSync(process.execPath, ['--conditions=flotilla-src', script, seeds.join(',')], {
 		encoding: 'utf8',
 		env: { ...process.env, ...environment },
 		stdio: ['ignore', 'pipe', 'ignore'],

@@ -1,6 +1,6 @@
 # The shop's packages are workspaces, so build it from the top of the repository:
 #   npx flotilla image examples/shop/app --context . --tag shop:1.4.0
-ARG BASE=node:24-slim
+ARG BASE=node:26-slim
 
 FROM $BASE AS build
 WORKDIR /repository

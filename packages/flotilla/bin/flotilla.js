@@ -1,14 +1,13 @@
 #!/usr/bin/env node
 // Starts the commands of @flotilla/cli or, in production, those of @flotilla/server. Neither is a peer dependency,
-// because `npm ci --omit=dev` would then install it. Plain JavaScript that runs on Node 20: it restarts itself in the
-// newer Node that npm has installed, or says which version is required.
+// because `npm ci --omit=dev` would then install it. It is plain JavaScript that an older Node can parse, so that it
+// can say which version is required.
 import { spawn } from 'node:child_process';
-import { existsSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { useCompileCache } from './compile-cache.js';
 
-const OLDEST_NODE = 24;
+const OLDEST_NODE = 26;
 const COMMANDS = ['@flotilla/cli', '@flotilla/server/cli'];
 const PARENT_EVERY_MS = 500;
 const SOURCES = '--conditions=flotilla-src';
@@ -20,12 +19,15 @@ const [installedIn] = /^.*?[\\/]node_modules(?=[\\/])/.exec(here) ?? [];
 const isCheckout = installedIn === undefined;
 const hasCondition =
 	process.execArgv.includes(SOURCES) || (process.env.NODE_OPTIONS ?? '').includes(SOURCES);
-const isModern = Number.parseInt(process.versions.node, 10) >= OLDEST_NODE;
 
 endWithNpm();
-if (isModern && (hasCondition || !isCheckout)) await runCommands();
-else
-	startAgain(isModern ? process.execPath : (nodeAbove(dirname(here)) ?? nodeAbove(process.cwd())));
+if (Number.parseInt(process.versions.node, 10) < OLDEST_NODE) {
+	fail(
+		'FLOTILLA_NODE_TOO_OLD',
+		`this is Node ${process.versions.node}; Flotilla needs ${OLDEST_NODE}. Install Node ${OLDEST_NODE} or newer.`,
+	);
+} else if (isCheckout && !hasCondition) restartFromSources();
+else await runCommands();
 
 async function runCommands() {
 	// Compiling takes half the time of a short command.
@@ -65,36 +67,11 @@ function endWithNpm() {
 	timer.unref();
 }
 
-/** Finds the Node that npm installed as a package, in a parent directory. */
-function nodeAbove(directory) {
-	const platform = process.platform === 'win32' ? 'win' : process.platform;
-	const file = process.platform === 'win32' ? 'node.exe' : 'node';
-	for (const name of [`node-${platform}-${process.arch}`, `node-bin-${platform}-${process.arch}`]) {
-		const path = join(directory, 'node_modules', name, 'bin', file);
-		if (existsSync(path)) return path;
-	}
-	const parent = dirname(directory);
-	return parent === directory ? undefined : nodeAbove(parent);
-}
-
-/**
- * Runs the same command in another Node, or with the condition that makes a checkout run its
- * sources.
- */
-function startAgain(node) {
-	if (node === undefined) {
-		const install = isCheckout ? ', or run `npm ci` here, which brings one' : '';
-		fail(
-			'FLOTILLA_NODE_TOO_OLD',
-			`this is Node ${process.versions.node}; Flotilla needs ${OLDEST_NODE}. ` +
-				`Install Node ${OLDEST_NODE} or newer${install}.`,
-		);
-		return;
-	}
-	const flags = isCheckout && !hasCondition ? [...process.execArgv, SOURCES] : process.execArgv;
-	const args = [...flags, here, ...process.argv.slice(2)];
-	// Available since Node 22.15, except on Windows. Replaces this process instead of starting a
-	// child.
+/** Runs the same command with the condition that makes a checkout run its sources. */
+function restartFromSources() {
+	const node = process.execPath;
+	const args = [...process.execArgv, SOURCES, here, ...process.argv.slice(2)];
+	// Replaces this process. Windows cannot, and starts a child.
 	if (process.execve) process.execve(node, [node, ...args], process.env);
 	const child = spawn(node, args, { stdio: 'inherit' });
 	for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) {
@@ -104,9 +81,6 @@ function startAgain(node) {
 		if (signal === null) process.exit(code);
 		process.removeAllListeners(signal);
 		process.kill(process.pid, signal);
-	});
-	child.on('error', ({ message }) => {
-		fail('FLOTILLA_NODE_TOO_OLD', `${node} does not run: ${message}. Install Node ${OLDEST_NODE}.`);
 	});
 }
 

@@ -251,8 +251,7 @@ export class Connections {
 	}
 
 	#closeSilent(): void {
-		// Ignores connections that have received a part of a request. Before Node.js 26 it also ignores those
-		// that have never received anything.
+		// Ignores connections that have received a part of a request, and those that the server has not been given yet.
 		this.#server.closeIdleConnections();
 		for (const socket of [...this.#sockets, ...this.#secured]) {
 			if (socket.bytesRead === 0) socket.destroy();

@@ -194,14 +194,11 @@ export class GatewayServer {
 			rejectConnection(this.#router.options, error, socket as Socket),
 		);
 		server.on('connect', (request: HttpRequest) => this.#rejectTunnel(request));
-		// Before Node.js 24.9, a listener would get every offer to upgrade, and lose the body of its request.
-		if (Object.hasOwn(server, 'shouldUpgradeCallback')) {
-			server.on('upgrade', (request: HttpRequest, socket, early) => {
-				socket.unshift(early);
-				request.mayUpgrade = true;
-				withLastResponse(request, fleet.host.clock, (response) => this.#receive(request, response));
-			});
-		}
+		server.on('upgrade', (request: HttpRequest, socket, early) => {
+			socket.unshift(early);
+			request.mayUpgrade = true;
+			withLastResponse(request, fleet.host.clock, (response) => this.#receive(request, response));
+		});
 		// The size of the headers is limited instead: a maximum count would drop some silently.
 		server.maxHeadersCount = 0;
 		return server;

@@ -6,7 +6,7 @@ import { delimiter, join } from 'node:path';
 import { after, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { versionOf } from '../../../scripts/release/version.ts';
-import { environmentOf, inShell, must, nodes } from '../commands.ts';
+import { environmentOf, inShell, must } from '../commands.ts';
 import { emptyDirectory, root } from '../consumer.ts';
 import { buildahIn, makeBase, runReadOnly } from '../image.ts';
 import { startInShell } from '../running.ts';
@@ -78,7 +78,7 @@ test('one command publishes the next version, and a second run finds nothing lef
 	const changelog = readFileSync(join(clone, 'CHANGELOG.md'), 'utf8');
 	assert.match(changelog, new RegExp(`^## ${version} \\([\\d-]+\\)\\n\\n- ${NOTE}$`, 'm'));
 	assert.doesNotMatch(readFileSync(join(clone, 'README.md'), 'utf8'), /not on npm/);
-	await must('npx node scripts/tidy.ts && npx biome ci && npm ci --dry-run', clone);
+	await must('node scripts/tidy.ts && npx biome ci && npm ci --dry-run', clone);
 	assert.match(
 		await must('npm run release', clone, publisher),
 		/^flotilla@\S+ is published already/m,
@@ -108,30 +108,27 @@ test("the registry fetches the third-party packages once, outside of the users' 
 });
 
 for (const [manager, create] of Object.entries(creating)) {
-	for (const [index, { name, path }] of nodes.entries()) {
-		test(`a project from ${manager} is tested, simulated and running in time, under ${name}`, async (t) => {
-			assert.ok(path, `${name} is missing`);
-			const user = userWith(`${manager}-${index}`, registry.forReading, path);
-			const project = join(user.HOME ?? '', 'my-app');
-			const startedMs = performance.now();
-			assert.match(
-				await must(`${create} my-app`, user.HOME ?? '', user),
-				new RegExp(`  ${manager} run dev`),
-			);
-			assert.match(await must(`${manager} test`, project, user), /pass 3/);
-			assert.match(await must(`${manager} run sim`, project, user), /20 runs[\s\S]*Nothing found/);
-			await using running = startInShell(`${manager} start`, project, {
-				...user,
-				FLOTILLA_PORT: '0',
-			});
-			const [, url] = await running.says(/Health +(http:\S+)/);
-			assert.equal((await fetch(url ?? '')).status, 200);
-			const seconds = Math.round((performance.now() - startedMs) / 1_000);
-			t.diagnostic(`${seconds} s`);
-			await must(`${manager} run check`, project, user);
-			assert.ok(seconds < BUDGET_SECONDS, `${seconds} s`);
+	test(`a project from ${manager} is tested, simulated and running in time`, async (t) => {
+		const user = userWith(manager, registry.forReading);
+		const project = join(user.HOME ?? '', 'my-app');
+		const startedMs = performance.now();
+		assert.match(
+			await must(`${create} my-app`, user.HOME ?? '', user),
+			new RegExp(`  ${manager} run dev`),
+		);
+		assert.match(await must(`${manager} test`, project, user), /pass 3/);
+		assert.match(await must(`${manager} run sim`, project, user), /20 runs[\s\S]*Nothing found/);
+		await using running = startInShell(`${manager} start`, project, {
+			...user,
+			FLOTILLA_PORT: '0',
 		});
-	}
+		const [, url] = await running.says(/Health +(http:\S+)/);
+		assert.equal((await fetch(url ?? '')).status, 200);
+		const seconds = Math.round((performance.now() - startedMs) / 1_000);
+		t.diagnostic(`${seconds} s`);
+		await must(`${manager} run check`, project, user);
+		assert.ok(seconds < BUDGET_SECONDS, `${seconds} s`);
+	});
 }
 
 test('the image of a project builds and runs, with each package manager', {
@@ -151,13 +148,13 @@ test('the image of a project builds and runs, with each package manager', {
 	}
 });
 
-test('Node 22 gets a message that names the required version', async () => {
-	const home = emptyDirectory('node-22');
+test('Node 24 gets a message that names the required version', async () => {
+	const home = emptyDirectory('node-24');
 	opened.defer(() => rmSync(home, { recursive: true, force: true }));
 	const name = `node-${process.platform}-${process.arch}`;
-	await must(`npm install --ignore-scripts --prefix . ${name}@22`, home);
+	await must(`npm install --ignore-scripts --prefix . ${name}@24`, home);
 	const user = userWith('old', registry.forReading, join(home, 'node_modules', name, 'bin/node'));
 	const { code, output } = await inShell(`${creating.npm} my-app`, user.HOME ?? '', user);
 	assert.equal(code, 2);
-	assert.match(output, /this is Node 22\.\S+ Flotilla needs 24\. Install Node 24 or newer\./);
+	assert.match(output, /this is Node 24\.\S+ Flotilla needs 26\. Install Node 26 or newer\./);
 });

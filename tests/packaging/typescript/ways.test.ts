@@ -13,47 +13,38 @@ const project = writeProject();
 const cwd = project.path;
 after(() => project[Symbol.dispose]());
 
-const nodes = Object.entries({
-	'this Node': process.execPath,
-	'Node 24': process.env.FLOTILLA_NODE_24,
-});
-
 /** Runs a script in the project, and returns the JSON that it prints. */
-async function resultOf(script: string, node = process.execPath, env: NodeJS.ProcessEnv = {}) {
+async function resultOf(script: string, env: NodeJS.ProcessEnv = {}) {
 	writeFiles(cwd, { 'script.mjs': script });
 	const args = ['--conditions=flotilla-src', 'script.mjs'];
-	const child = spawn(node, args, { cwd, env: { ...process.env, ...env } });
+	const child = spawn(process.execPath, args, { cwd, env: { ...process.env, ...env } });
 	const { code, stdout, stderr } = await ended(child);
 	assert.deepEqual({ code, stderr }, { code: 0, stderr: '' });
 	return JSON.parse(stdout);
 }
 
-for (const [title, node] of nodes) {
-	test(`each style loads and each failure is explained, on ${title}`, {
-		skip: !node,
-	}, async (t) => {
-		const modules = [
-			...Object.keys(styles).map((name) => `./src/${name}`),
-			...Object.keys(failures).map((name) => `./failures/${name}`),
-		];
-		const script = `import '@flotilla/loader/register';
+test('each style loads and each failure is explained', async (t) => {
+	const modules = [
+		...Object.keys(styles).map((name) => `./src/${name}`),
+		...Object.keys(failures).map((name) => `./failures/${name}`),
+	];
+	const script = `import '@flotilla/loader/register';
 			import { explainLoadFailure } from '@flotilla/loader';
 			const results = {};
 			for (const name of ${JSON.stringify(modules)}) {
 				results[name] = await import(name).then((module) => module.default, explainLoadFailure);
 			}
 			console.log(JSON.stringify(results));`;
-		const results = await resultOf(script, node);
-		for (const name of Object.keys(styles)) {
-			await t.test(name, () => assert.equal(results[`./src/${name}`], 'ok'));
-		}
-		for (const [name, [, explanation]] of Object.entries(failures)) {
-			await t.test(`failure: ${name}`, () =>
-				assert.match(results[`./failures/${name}`], explanation),
-			);
-		}
-	});
-}
+	const results = await resultOf(script);
+	for (const name of Object.keys(styles)) {
+		await t.test(name, () => assert.equal(results[`./src/${name}`], 'ok'));
+	}
+	for (const [name, [, explanation]] of Object.entries(failures)) {
+		await t.test(`failure: ${name}`, () =>
+			assert.match(results[`./failures/${name}`], explanation),
+		);
+	}
+});
 
 /** A command that serves the app until it is disposed of. */
 function serving(child: ChildProcess) {
@@ -231,8 +222,8 @@ test('the transform is loaded only for a module that needs it, and only until it
 		}
 		console.log(JSON.stringify(loaded));`;
 	const env = { NODE_COMPILE_CACHE: join(cwd, '.cache') };
-	assert.deepEqual(await resultOf(script, process.execPath, env), [false, true]);
-	assert.deepEqual(await resultOf(script, process.execPath, env), [false, false]);
+	assert.deepEqual(await resultOf(script, env), [false, true]);
+	assert.deepEqual(await resultOf(script, env), [false, false]);
 });
 
 test('TypeScript that is written as CommonJS stays CommonJS', async () => {

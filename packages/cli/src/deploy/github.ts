@@ -7,7 +7,7 @@ const script = (...lines: readonly string[]): string => `${lines.join('\n')}\n`;
 
 const INSTALL = [
 	{ uses: 'actions/checkout@v5', with: { 'fetch-depth': 0 } },
-	{ uses: 'actions/setup-node@v5', with: { 'node-version': 24 } },
+	{ uses: 'actions/setup-node@v5', with: { 'node-version': 26 } },
 	{ run: 'npm ci' },
 ];
 

@@ -22,6 +22,6 @@ export function addImage(cli: Command): void {
 const EXAMPLES = `
 Examples:
   flotilla image --tag registry.example/shop:1.4.0
-  flotilla image --tag shop:1.4.0 --base node:26-slim
+  flotilla image --tag shop:1.4.0 --base node:26-trixie-slim
 
 Exit codes: 0 built, 1 the build failed, 2 there is no builder or no Dockerfile`;

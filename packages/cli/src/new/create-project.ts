@@ -1,7 +1,7 @@
 import { copyFileSync, mkdirSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { shownPath, UsageError } from '@flotilla/server/cli';
-import { hasModernNode, type PackageManager, packageManager, runManager } from './machine.ts';
+import { type PackageManager, packageManager, runManager } from './machine.ts';
 import { FOR_ORMS, manifestText, PLATFORM, POSTGRES, pnpmSettingsText } from './manifest.ts';
 import type { OrmName } from './orms.ts';
 import { type PlatformPackages, platformPackages } from './platform-packages.ts';
@@ -83,7 +83,7 @@ function writeProject(
 	path: string,
 	{ database, orm, manager }: ProjectOptions & { readonly manager: PackageManager },
 ): readonly string[] {
-	const manifest = manifestText({ name, platform, orm, bringsNode: !hasModernNode() });
+	const manifest = manifestText({ name, platform, orm });
 	const hasVendor = tarballs.length > 0;
 	const texts = new Map([
 		['package.json', manifest],

@@ -1,7 +1,5 @@
-import { spawn, spawnSync } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { delimiter } from 'node:path';
-
-const OLDEST_NODE = 24;
 
 /** The directories with commands of a project, which npm adds to the front of PATH. */
 const OF_A_PROJECT = /[\\/]node_modules[\\/]/;
@@ -18,16 +16,6 @@ function shellEnvironment(): NodeJS.ProcessEnv {
 		.filter((directory) => !OF_A_PROJECT.test(directory))
 		.join(delimiter);
 	return { ...Object.fromEntries(own), PATH: path };
-}
-
-/** Whether the `node` of the user's shell is new enough for a project. */
-export function hasModernNode(): boolean {
-	const { status, stdout } = spawnSync('node', ['--version'], {
-		encoding: 'utf8',
-		env: shellEnvironment(),
-		shell: process.platform === 'win32',
-	});
-	return status === 0 && Number.parseInt(stdout.slice(1), 10) >= OLDEST_NODE;
 }
 
 export type PackageManager = 'npm' | 'pnpm';

@@ -109,26 +109,15 @@ test('a project denies the install scripts of its query library, at which pnpm w
 });
 
 test('a new project has the versions that this repository is tested with', () => {
-	const { dependencies, devDependencies, node } = OTHERS;
+	const { dependencies, devDependencies } = OTHERS;
 	const { zod, typescript } = repository.devDependencies;
 	assert.equal(dependencies.zod, `^${zod}`);
 	assert.equal(devDependencies.typescript, `^${typescript}`);
-	assert.deepEqual(node, repository.optionalDependencies);
-});
-
-test('a Node is brought only where there is none', () => {
-	const platform = Object.fromEntries(PLATFORM.map((name) => [name, '0.1.0']));
-	const read = (bringsNode: boolean) =>
-		JSON.parse(manifestText({ name: 'orders', platform, bringsNode }));
-	assert.equal(read(false).optionalDependencies, undefined);
-	assert.deepEqual(read(true).optionalDependencies, OTHERS.node);
-	assert.equal(read(true).dependencies.flotilla, '0.1.0');
-	assert.equal(read(true).name, 'orders');
 });
 
 test('production installs the server, and neither the command line nor the simulator', () => {
 	const platform = Object.fromEntries(PLATFORM.map((name) => [name, '0.1.0']));
-	const manifest = JSON.parse(manifestText({ name: 'orders', platform, bringsNode: false }));
+	const manifest = JSON.parse(manifestText({ name: 'orders', platform }));
 	assert.deepEqual(Object.keys(manifest.dependencies), [
 		'@flotilla/loader',
 		'@flotilla/server',

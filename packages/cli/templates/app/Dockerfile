@@ -1,12 +1,11 @@
 # One image for all processes: FLOTILLA_SERVE chooses their services. `flotilla image` builds it.
-ARG BASE=node:24-slim
+ARG BASE=node:26-slim
 
 FROM $BASE AS build
 WORKDIR /project
 COPY package.json package-lock.json ./
 COPY vendor ./vendor
-# The base has a Node already, so the one that npm may have brought can go.
-RUN npm ci --include=dev && rm -rf node_modules/node-linux-* node_modules/.bin/node
+RUN npm ci --include=dev
 COPY *.json *.ts ./
 COPY src ./src
 # Some versions of Node keep a compile cache for each user, so the user of the image builds.

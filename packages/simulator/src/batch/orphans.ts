@@ -2,7 +2,6 @@ import { globSync, readFileSync } from 'node:fs';
 import { dirname, join, relative, resolve, sep } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { readRegression } from '../findings/regression.ts';
-import { getOrAdd } from '../kernel/collections.ts';
 import { generatedName } from '../simulation/simulation.ts';
 import { runBatch } from './batch.ts';
 import type { SimulationName } from './results.ts';
@@ -29,7 +28,7 @@ export function orphansAmong(files: readonly string[]): readonly Orphan[] {
 		const name = simulationOf(file);
 		if (name === undefined || name === generatedName) return [];
 		const root = projectOf(file);
-		const others = getOrAdd(namesByRoot, root, () => otherNamesIn(root));
+		const others = namesByRoot.getOrInsertComputed(root, () => otherNamesIn(root));
 		if (others.includes(name)) return [];
 		const text = `${relative('.', file)} was not replayed: no simulation beside its directory is named '${name}'. Unless a test replays it, correct its \`simulation\`, move it, or delete it.`;
 		return { text, isCertain: others.length === 0 };

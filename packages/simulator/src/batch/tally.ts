@@ -1,7 +1,6 @@
 import type { CoverageItem } from '../coverage/coverage.ts';
 import { neverHappened } from '../findings/seeds.ts';
 import { CRASH_HINT } from '../kernel/assertions.ts';
-import { getOrAdd } from '../kernel/collections.ts';
 import type { NeverHappened, SeedRun, SimulationName } from './results.ts';
 
 /** For each operation. The message of a schema's refinement may differ in every run. */
@@ -31,12 +30,12 @@ export class Tally {
 		addTo(sums, report.sometimes);
 		if (report.isGenerated) this.#generated.add(simulation);
 		merge(
-			getOrAdd(this.#coverage, simulation, () => new Map()),
+			this.#coverage.getOrInsertComputed(simulation, () => new Map()),
 			report.coverage,
 		);
 		for (const { name, count, hint } of report.coverage) {
 			if (count > 0 || hint === undefined) continue;
-			const runs = getOrAdd(this.#hints, name, () => new Map());
+			const runs = this.#hints.getOrInsertComputed(name, () => new Map());
 			if (runs.has(hint) || runs.size < HINTS_MAX) runs.set(hint, (runs.get(hint) ?? 0) + 1);
 		}
 	}

@@ -1,4 +1,3 @@
-import { getOrAdd } from '../kernel/collections.ts';
 import type { Recording } from '../recording/recording.ts';
 import {
 	type HandlerRun,
@@ -74,7 +73,9 @@ export class Endings {
 	}
 
 	inTrace(traceId: string): readonly Movement[] {
-		return getOrAdd(this.#movements, traceId, () => this.writesIn(traceId).flatMap(movementsOf));
+		return this.#movements.getOrInsertComputed(traceId, () =>
+			this.writesIn(traceId).flatMap(movementsOf),
+		);
 	}
 
 	/** Includes those that have found no row. */

@@ -1,6 +1,5 @@
 import { isDeclaredError } from 'flotilla';
 import type { SqlRow, SqlStatement } from 'flotilla/engine';
-import { getOrAdd } from '../kernel/collections.ts';
 import { limits } from '../limits.ts';
 import { returnedValue } from '../recording/assignments.ts';
 import { concernOtherRows, concernSameRows } from '../recording/identifiers.ts';
@@ -72,7 +71,7 @@ export class LostUpdates implements RecordingListener {
 		const command = outermostOf(run);
 		const result = command.kind === 'command' ? this.#resultOf(read) : undefined;
 		if (result === undefined) return;
-		const watches = getOrAdd(this.#watches, service, () => new Map());
+		const watches = this.#watches.getOrInsertComputed(service, () => new Map());
 		// Attempts of a command may overlap, and any of them may commit. Those of a saga continue each other.
 		const attempt = command.isSaga ? '' : `${command.machine} ${command.startMs}`;
 		const key = `${command.key} ${attempt} ${read.shape.text} ${textOf(read.statement.values)}`;

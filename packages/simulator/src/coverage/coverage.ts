@@ -2,7 +2,6 @@ import { type App, isDeclaredError, type Service, sql } from 'flotilla';
 import { lastingAddress, platformStates, type SqlRow, type SqlStatement } from 'flotilla/engine';
 import type { Operation } from 'flotilla/gateway';
 import { CRASH_HINT } from '../kernel/assertions.ts';
-import { getOrAdd } from '../kernel/collections.ts';
 import type { Members, Method } from '../recording/members.ts';
 import { type Handler, withHandlers } from '../recording/with-handlers.ts';
 import { declaredSteps } from './declared-steps.ts';
@@ -170,7 +169,11 @@ export class Coverage {
 	}
 
 	#add(kind: Kind, name: string, count: number) {
-		const item = getOrAdd(this.#items, `${kind} ${name}`, () => ({ kind, name, count: 0 }));
+		const item = this.#items.getOrInsertComputed(`${kind} ${name}`, () => ({
+			kind,
+			name,
+			count: 0,
+		}));
 		item.count += count;
 		return item;
 	}

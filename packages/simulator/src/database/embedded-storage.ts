@@ -13,7 +13,6 @@ import type {
 } from 'flotilla/engine';
 import { defaultLimits } from 'flotilla/engine';
 import { clockOf } from '../kernel/clock.ts';
-import { getOrAdd } from '../kernel/collections.ts';
 import type { Kernel, SimulatedProcess } from '../kernel/kernel.ts';
 import { truncated } from '../kernel/truncated.ts';
 import { SimulatedSqlite } from './simulated-sqlite.ts';
@@ -103,7 +102,7 @@ export class EmbeddedStorage {
 
 	#file(name: string): SimulatedSqlite {
 		const surroundings = { wallMs: () => this.#wallMs(), uint32: () => this.#random.uint32() };
-		return getOrAdd(this.#files, name, () => new SimulatedSqlite(surroundings));
+		return this.#files.getOrInsertComputed(name, () => new SimulatedSqlite(surroundings));
 	}
 }
 

@@ -1,5 +1,4 @@
 import type { SqliteConnection, SqliteStatement, SqlStatement } from 'flotilla/engine';
-import { getOrAdd } from '../kernel/collections.ts';
 
 /** The last id that a statement took, and the last id of the table before. */
 export interface TakenIds {
@@ -86,6 +85,6 @@ export class RowIds {
 	}
 
 	#compiled(sql: string): SqliteStatement {
-		return getOrAdd(this.#prepared, sql, () => this.#connection.prepare(sql));
+		return this.#prepared.getOrInsertComputed(sql, () => this.#connection.prepare(sql));
 	}
 }

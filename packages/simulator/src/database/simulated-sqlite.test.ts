@@ -135,26 +135,21 @@ test('a semicolon in a comment or a string does not hide the write of a script',
 	}
 });
 
-/** Early releases of Node 24 have no `serialize`. */
-for (const canSerialize of [true, false]) {
-	test(`a checkpoint syncs commits without repeating them, ${canSerialize ? 'with' : 'without'} serialize`, (t) => {
-		const { sqlite, writer } = storage();
-		t.after(() => sqlite.close());
-		if (!canSerialize) t.mock.method(sqlite, 'serialize', () => undefined);
-		const rows = () =>
-			sqlite.rows('select t.rowid, r, schema_version from t, pragma_schema_version');
-		writer('full').exec(
-			'create table t (r); insert into t values (1), (2); delete from t where r = 1',
-		);
-		// The second round continues on the restored database.
-		for (let round = 0; round < 2; round++) {
-			const insert = writer('normal').prepare('insert into t values (hex(randomblob(1)))');
-			const { impureCalls } = sqlite;
-			for (let count = 0; count < 410; count++) insert.run([]);
-			assert.equal(sqlite.impureCalls - impureCalls, 410);
-			const before = rows();
-			assert.equal(sqlite.losePower({ next: () => 0.3 }), 7);
-			assert.deepEqual(rows(), before.slice(0, -7));
-		}
-	});
-}
+test('a checkpoint syncs commits without repeating them', (t) => {
+	const { sqlite, writer } = storage();
+	t.after(() => sqlite.close());
+	const rows = () => sqlite.rows('select t.rowid, r, schema_version from t, pragma_schema_version');
+	writer('full').exec(
+		'create table t (r); insert into t values (1), (2); delete from t where r = 1',
+	);
+	// The second round continues on the restored database.
+	for (let round = 0; round < 2; round++) {
+		const insert = writer('normal').prepare('insert into t values (hex(randomblob(1)))');
+		const { impureCalls } = sqlite;
+		for (let count = 0; count < 410; count++) insert.run([]);
+		assert.equal(sqlite.impureCalls - impureCalls, 410);
+		const before = rows();
+		assert.equal(sqlite.losePower({ next: () => 0.3 }), 7);
+		assert.deepEqual(rows(), before.slice(0, -7));
+	}
+});

@@ -1,5 +1,4 @@
 import { DatabaseSync, type StatementSync } from 'node:sqlite';
-import { threadId } from 'node:worker_threads';
 import {
 	type ChangesetConnection,
 	NodeSqliteConnection,
@@ -7,20 +6,15 @@ import {
 	type SqliteValue,
 	type SqlRow,
 } from 'flotilla/engine';
-import { getOrAdd } from '../kernel/collections.ts';
-import { runOutside } from '../kernel/kernel.ts';
 import { type Entry, LoggedConnection, onlyReads } from './logged-connection.ts';
 import { QueryCache } from './query-cache.ts';
 import { replaceImpureFunctions, type Surroundings } from './virtual-functions.ts';
-
-/** A copy of the content. It is a database only where Node cannot serialize one. */
-type Image = Uint8Array | DatabaseSync;
 
 /**
  * The synced state of a disk, and the changes that an operating system would still have to write.
  */
 interface Disk {
-	readonly image: Image;
+	readonly image: Uint8Array;
 	/** Commits after the state of the image. */
 	readonly commits: (readonly Entry[])[];
 }
@@ -58,7 +52,7 @@ export class SimulatedSqlite {
 	/** @param image The initial content, from `serialize`. */
 	constructor(surroundings: Surroundings, image?: Uint8Array) {
 		this.#surroundings = surroundings;
-		this.#database = image === undefined ? this.#open(':memory:') : this.#deserialize(image);
+		this.#database = image === undefined ? this.#open() : this.#deserialize(image);
 		this.#results = new QueryCache(this.#database);
 	}
 
@@ -67,20 +61,15 @@ export class SimulatedSqlite {
 		return this.#impureCalls;
 	}
 
-	/** Copies the content, with the writes of an open transaction; `undefined` in the releases of Node 24 that cannot. */
-	serialize(): Uint8Array | undefined {
-		return this.#database.serialize?.();
+	/** Copies the content, with the writes of an open transaction. */
+	serialize(): Uint8Array {
+		return this.#database.serialize();
 	}
 
-	/** Copies the content. Call it outside of a transaction. */
-	image(): Image {
-		return this.serialize() ?? this.#copy();
-	}
-
-	/** Replaces the content by an image, which cannot be used again. Call it without a connection. */
-	returnTo(image: Image): void {
+	/** Replaces the content by an image. Call it without a connection. */
+	returnTo(image: Uint8Array): void {
 		this.#database.close();
-		this.#database = image instanceof Uint8Array ? this.#deserialize(image) : image;
+		this.#database = this.#deserialize(image);
 		this.#prepared.clear();
 		this.#results = new QueryCache(this.#database);
 		this.#disk = undefined;
@@ -101,7 +90,7 @@ export class SimulatedSqlite {
 			wallMs: () => this.#surroundings.wallMs(),
 			replay: (entries) => this.#replay(this.#database, entries),
 			beforeUnsynced: () => {
-				this.#disk ??= { image: this.image(), commits: [] };
+				this.#disk ??= { image: this.serialize(), commits: [] };
 			},
 			committed: (entries, isSynced) => this.#committed(entries, isSynced),
 		});
@@ -140,7 +129,7 @@ export class SimulatedSqlite {
 	}
 
 	#read(sql: string, values: readonly SqliteValue[]): readonly SqlRow[] {
-		const prepare = () => getOrAdd(this.#prepared, sql, () => this.#prepareOne(sql));
+		const prepare = () => this.#prepared.getOrInsertComputed(sql, () => this.#prepareOne(sql));
 		const select = (): SqlRow[] => prepare().all(...values) as SqlRow[];
 		if (!onlyReads(sql) && !QUERY_WITH_CTE.test(sql)) return this.#withoutWriting(select);
 		const { impureCalls } = this;
@@ -186,21 +175,19 @@ export class SimulatedSqlite {
 
 	/** Makes all commits durable. The next unsynced transaction takes a new image. */
 	#sync(): void {
-		const image = this.#disk?.image;
-		if (!(image instanceof Uint8Array)) image?.close();
 		this.#disk = undefined;
 	}
 
 	#deserialize(image: Uint8Array): DatabaseSync {
-		const database = this.#open(':memory:');
+		const database = this.#open();
 		database.deserialize(image);
 		// Otherwise each transaction would lock the image like a file.
 		database.exec('pragma locking_mode = exclusive');
 		return database;
 	}
 
-	#open(path: string): DatabaseSync {
-		const database = new DatabaseSync(path, {
+	#open(): DatabaseSync {
+		const database = new DatabaseSync(':memory:', {
 			enableForeignKeyConstraints: true,
 			enableDoubleQuotedStringLiterals: false,
 			allowExtension: false,
@@ -246,21 +233,4 @@ export class SimulatedSqlite {
 			}
 		}
 	}
-
-	#copy(): DatabaseSync {
-		const path = `file:/flotilla-${threadId}-${++copies}?vfs=memdb`;
-		// Named, so that it can be copied into, which code of a process must not do.
-		return runOutside(() => {
-			const image = this.#open(path);
-			this.#database.exec(`vacuum into '${path}'`);
-			// A vacuum increments this number. Replicas read it, so their traces would differ from those with `serialize`.
-			const version = this.#database.prepare('pragma schema_version').get()?.schema_version;
-			using unprotected = new DatabaseSync(path, { defensive: false });
-			unprotected.exec(`pragma schema_version = ${version}`);
-			return image;
-		});
-	}
 }
-
-/** Makes the names of copies unique, because all copies of a process share one namespace. */
-let copies = 0;

@@ -103,7 +103,7 @@ export class SqliteEngine implements DatabaseEngine {
 
 	copy(): () => void {
 		this.#leave();
-		const [image, prepared] = [this.#sqlite.image(), [...this.#prepared]];
+		const [image, prepared] = [this.#sqlite.serialize(), [...this.#prepared]];
 		return () => {
 			this.#sqlite.returnTo(image);
 			this.#prepared.clear();

@@ -1,5 +1,4 @@
 import type { SqlStatement, SqlValue } from 'flotilla/engine';
-import { getOrAdd } from '../kernel/collections.ts';
 import { truncated } from '../kernel/truncated.ts';
 
 /** How much text of a statement a trace entry shows. */
@@ -33,7 +32,7 @@ const splits = new WeakMap<readonly string[], Split>();
 /** Splits the statement of a query library at its placeholders. Returns a template as it is. */
 export function asTemplate(statement: SqlStatement): SqlStatement {
 	if (!statement.isRaw || statement.values.length === 0) return statement;
-	const { strings, indexes } = getOrAdd(splits, statement.strings, () =>
+	const { strings, indexes } = splits.getOrInsertComputed(statement.strings, () =>
 		split(statement.strings.join('')),
 	);
 	return { strings, values: indexes.map((index) => statement.values[index] ?? null) };

@@ -4,7 +4,6 @@ import {
 	type SQLOutputValue,
 	type StatementSync,
 } from 'node:sqlite';
-import { getOrAdd } from '../kernel/collections.ts';
 
 /** The time and randomness for SQL functions. */
 export interface Surroundings {
@@ -80,7 +79,7 @@ function originalFunctions(): (name: string, values: SQLInputValue[]) => SQLOutp
 		}
 		const opened = database;
 		const sql = `select ${name}(${values.map(() => '?').join(', ')}) as value`;
-		const statement = getOrAdd(prepared, sql, () => opened.prepare(sql));
+		const statement = prepared.getOrInsertComputed(sql, () => opened.prepare(sql));
 		statement.setReadBigInts(true);
 		return statement.get(...values)?.value ?? null;
 	};

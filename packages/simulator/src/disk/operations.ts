@@ -1,5 +1,4 @@
 import { hashOf } from '../kernel/chance.ts';
-import { getOrAdd } from '../kernel/collections.ts';
 import { type FaultScope, faultScope } from '../kernel/fault-decisions.ts';
 import type { Death, Kernel, SimulatedProcess } from '../kernel/kernel.ts';
 import { diskError } from './disk-error.ts';
@@ -91,7 +90,7 @@ export class Operations {
 			// Short and long durations are equally likely.
 			this.#readyMs = nowMs + slowMsMax * this.draw(slowSalt, number) ** 3;
 		}
-		const inFlight = getOrAdd(this.#inFlight, process, () => new Map());
+		const inFlight = this.#inFlight.getOrInsertComputed(process, () => new Map());
 		const performed = (): T => {
 			if (this.#detached.has(process) && !kind.startsWith('sync')) {
 				throw diskError('EIO', { action: kind, path: digest });

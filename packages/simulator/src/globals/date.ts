@@ -30,28 +30,15 @@ function wallMs(): number | undefined {
 	return process === undefined ? undefined : Math.floor(process.wallMs());
 }
 
-/** The part of Temporal that is used here. Node 24 does not have it. */
-interface ZonedTime {
-	toPlainDateTime(): unknown;
-	toPlainDate(): unknown;
-	toPlainTime(): unknown;
-}
-interface Instant {
-	toZonedDateTimeISO(timeZone: unknown): ZonedTime;
-}
-interface TemporalNamespace {
-	readonly Now: object;
-	readonly Instant: { fromEpochNanoseconds(nanoseconds: bigint): Instant };
-}
-
 function patchTemporal(patches: Patches): void {
-	const { Temporal: temporal } = globalThis as { Temporal?: TemporalNamespace };
-	if (temporal === undefined) return;
-	const { Now: now, Instant: instants } = temporal;
-	const patch = (name: string, virtual: (instant: Instant, zone: unknown) => unknown): void => {
-		patches.virtual(now, name, (process, args) => {
+	const patch = (
+		name: string,
+		virtual: (instant: Temporal.Instant, zone: string) => unknown,
+	): void => {
+		patches.virtual(Temporal.Now, name, (process, args) => {
 			const microseconds = BigInt(Math.floor(process.wallMs() * 1_000));
-			return virtual(instants.fromEpochNanoseconds(microseconds * 1_000n), args[0] ?? 'UTC');
+			const [zone = 'UTC'] = args as [string?];
+			return virtual(Temporal.Instant.fromEpochNanoseconds(microseconds * 1_000n), zone);
 		});
 	};
 	patch('instant', (instant) => instant);

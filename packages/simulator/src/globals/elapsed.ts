@@ -1,4 +1,3 @@
-import { getOrAdd } from '../kernel/collections.ts';
 import type { SimulatedProcess } from '../kernel/kernel.ts';
 import { reject, rejectMember } from './escape.ts';
 import type { Patches } from './patch.ts';
@@ -46,7 +45,7 @@ const origins = new WeakMap<SimulatedProcess, number>();
 
 /** Returns the time origin, which never changes after its first use. */
 function originOf(process: SimulatedProcess): number {
-	return getOrAdd(origins, process, () => process.wallMs() - process.monotonicMs());
+	return origins.getOrInsertComputed(process, () => process.wallMs() - process.monotonicMs());
 }
 
 /** Patches `process.hrtime` and `process.uptime`. */

@@ -131,14 +131,13 @@ const METHODS: readonly (readonly [
 	[URL, 'URL', ['createObjectURL', 'revokeObjectURL'], BLOBS],
 	[AsyncResource.prototype, 'AsyncResource', ['asyncId', 'triggerAsyncId'], COUNTERS],
 	[Script.prototype, 'node:vm Script', ['runInNewContext', 'runInContext'], CONTEXTS],
-	// Node 24 does not have it.
-	[lockManager(), 'navigator.locks', ['request', 'query'], LOCKS],
+	[
+		Object.getPrototypeOf(navigator.locks) as object,
+		'navigator.locks',
+		['request', 'query'],
+		LOCKS,
+	],
 ];
-
-function lockManager(): object {
-	const { locks } = navigator as { readonly locks?: object };
-	return locks === undefined ? {} : (Object.getPrototypeOf(locks) as object);
-}
 
 /** Forbids all of it to code of processes. */
 export function forbid(patches: Patches): void {
@@ -189,8 +188,8 @@ function runVirtually(
 ): unknown {
 	makeVirtual(database, machine);
 	if (typeof sql !== 'string' || !NAMES_FILES.test(sql)) return run();
-	// Also called for `vacuum into`, which attaches its target. Node before 24.10 does not call it.
-	database.setAuthorizer?.((action, path) => {
+	// Also called for `vacuum into`, which attaches its target.
+	database.setAuthorizer((action, path) => {
 		if (action === constants.SQLITE_ATTACH && path !== '' && path !== ':memory:')
 			throw reportFile(machine);
 		return constants.SQLITE_OK;
@@ -198,7 +197,7 @@ function runVirtually(
 	try {
 		return run();
 	} finally {
-		database.setAuthorizer?.(null);
+		database.setAuthorizer(null);
 	}
 }
 

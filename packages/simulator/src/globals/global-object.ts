@@ -1,4 +1,3 @@
-import { getOrAdd } from '../kernel/collections.ts';
 import type { SimulatedProcess } from '../kernel/kernel.ts';
 import { readTag } from '../kernel/tagged-url.ts';
 import type { Patches } from './patch.ts';
@@ -50,7 +49,7 @@ function ownOf(name: PropertyKey): Globals | undefined {
 function storeFor(): Globals | undefined {
 	const process = inside();
 	if (process === undefined) return isOfApp() ? ofNobody : undefined;
-	return getOrAdd(globalsOf, process, () => new Map());
+	return globalsOf.getOrInsertComputed(process, () => new Map());
 }
 
 /** Whether the assigning code was loaded for one incarnation. */

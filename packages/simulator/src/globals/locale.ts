@@ -50,11 +50,10 @@ export function patchLocale(patches: Patches): void {
 	patchNow(patches);
 }
 
-/** Returns the methods of Temporal, which Node 24 lacks. */
+/** Returns the methods of Temporal that format for a locale. */
 function temporalMethods(): typeof METHODS {
-	const temporal: object = (Reflect.get(globalThis, 'Temporal') as object | undefined) ?? {};
-	return Object.getOwnPropertyNames(temporal).flatMap((name) => {
-		const { prototype } = Reflect.get(temporal, name) as { readonly prototype?: object };
+	return Object.getOwnPropertyNames(Temporal).flatMap((name) => {
+		const { prototype } = Reflect.get(Temporal, name) as { readonly prototype?: object };
 		return prototype === undefined ? [] : [[prototype, 'toLocaleString', 0] as const];
 	});
 }

@@ -1,7 +1,6 @@
 import { existsSync } from 'node:fs';
 import { isAbsolute } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { getOrAdd } from '../kernel/collections.ts';
 import { runOutside } from '../kernel/kernel.ts';
 
 const known = new Map<string, string>();
@@ -15,7 +14,7 @@ const known = new Map<string, string>();
 export function portablePath(file: string): string {
 	if (!file.startsWith('file:') && !isAbsolute(file)) return file;
 	const find = () => withinPackage(isAbsolute(file) ? pathToFileURL(file).href : file);
-	return getOrAdd(known, file, () => runOutside(find));
+	return known.getOrInsertComputed(file, () => runOutside(find));
 }
 
 function withinPackage(url: string): string {

@@ -1,5 +1,4 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
-import { getOrAdd } from '../kernel/collections.ts';
 import type { SimulatedProcess, Timeout } from '../kernel/kernel.ts';
 import { MICROSECOND_MS, type Scheduled } from '../kernel/scheduler.ts';
 import type { Callable, Patches } from './patch.ts';
@@ -37,7 +36,7 @@ class ProcessTimers {
 		// A timer must not fire early because of rounding to microseconds.
 		const trueMs = (isTimed ? this.#process.trueDelayMs(delayMs) : 0) + MICROSECOND_MS;
 		const due = isTimed ? Math.round((kernel.nowMs + trueMs) * 1_000) : IMMEDIATELY;
-		const line = getOrAdd(this.#lines, due, () => []);
+		const line = this.#lines.getOrInsertComputed(due, () => []);
 		line.push(timer);
 		const emptied = (): void => {
 			if (line.length === 0 && this.#lines.get(due) === line) this.#lines.delete(due);
@@ -202,7 +201,7 @@ export function patchTimers(patches: Patches, timers: Readonly<Record<string, un
 			if (typeof callback !== 'function') return original();
 			const delayMs = name === 'setImmediate' ? IMMEDIATELY : ownDelay(args.shift());
 			const repeats = name === 'setInterval';
-			const own = getOrAdd(timersOf, process, () => new ProcessTimers(process));
+			const own = timersOf.getOrInsertComputed(process, () => new ProcessTimers(process));
 			const timer = new VirtualTimer(own, callback as Callable, args, { delayMs, repeats });
 			if (name === 'setTimeout') process.kernel.onTimeout?.(VirtualTimer.timeoutOf(timer, process));
 			return timer;

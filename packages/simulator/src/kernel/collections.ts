@@ -1,26 +1,7 @@
-/** Returns the value of a key in a `Map` or `WeakMap`, and adds it first if it is missing. */
-export function getOrAdd<K, V>(
-	map: { get(key: K): V | undefined; set(key: K, value: V): unknown },
-	key: K,
-	make: () => NoInfer<V>,
-): V {
-	const known = map.get(key);
-	if (known !== undefined) return known;
-	const made = make();
-	map.set(key, made);
-	return made;
-}
-
 /** Caches the result of a pure function for as long as its argument lives. */
 export function memoized<K extends object, V>(compute: (key: K) => V): (key: K) => V {
 	const results = new WeakMap<K, V>();
-	return (key) => {
-		const known = results.get(key);
-		if (known !== undefined) return known;
-		const result = compute(key);
-		results.set(key, result);
-		return result;
-	};
+	return (key) => results.getOrInsertComputed(key, compute);
 }
 
 /** Keeps the last items of a series; none with a limit of 0. */

@@ -1,6 +1,5 @@
 import type { FaultName } from 'flotilla/engine';
 import { type Chance, hashOf } from './chance.ts';
-import { getOrAdd } from './collections.ts';
 
 /** A fault that struck. */
 export interface FaultRecord {
@@ -125,7 +124,7 @@ export class FaultDecisions {
 		count: number,
 		probability: number,
 	): string | undefined {
-		const salt = getOrAdd(this.#scopes, fault, () => hashOf(fault));
+		const salt = this.#scopes.getOrInsertComputed(fault, () => hashOf(fault));
 		if (this.#options.chance.draw(salt ^ scope.hash, count) >= probability) return undefined;
 		const id = `${fault}/${scope.name}#${count}`;
 		return this.allows(id) ? id : undefined;

@@ -3,7 +3,6 @@ import { hash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { extname } from 'node:path';
 import { cached } from '@flotilla/loader';
-import { getOrAdd } from '../kernel/collections.ts';
 import { type Declarations, declarationsOf } from './declarations.ts';
 import { type FactorySource, factorySource, type ImportKind } from './factory-source.ts';
 
@@ -38,7 +37,7 @@ export function cachedFactorySource(
 		compute() {
 			const kinds = new Map<string, ImportKind>();
 			const factory = factorySource(module, (specifier) =>
-				getOrAdd(kinds, specifier, () => kindOf(specifier)),
+				kinds.getOrInsertComputed(specifier, () => kindOf(specifier)),
 			);
 			return { factory, kinds: [...kinds] };
 		},

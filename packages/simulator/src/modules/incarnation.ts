@@ -8,7 +8,6 @@ import {
 import { installLoader } from '@flotilla/loader';
 import { installGlobals } from '../globals/install.ts';
 import { allowSourceFiles } from '../globals/source-files.ts';
-import { getOrAdd } from '../kernel/collections.ts';
 import { runningProcess, runOutside } from '../kernel/kernel.ts';
 import { packageOf, readTag, tagged } from '../kernel/tagged-url.ts';
 import { type CompiledApp, compileApp, type ModuleGraph } from './compiled-app.ts';
@@ -215,7 +214,7 @@ class IncarnationLoader {
 		}
 		if (specifier === 'flotilla/migrations') return next(MIGRATIONS_URL, context);
 		const key = importKey(specifier, tag.url, context.importAttributes?.type);
-		const { url, format, importAttributes } = getOrAdd(this.#resolved, key, () => {
+		const { url, format, importAttributes } = this.#resolved.getOrInsertComputed(key, () => {
 			const { url, format, importAttributes } = next(specifier, context);
 			return { url: readTag(url)?.url ?? url, format: format ?? undefined, importAttributes };
 		});
@@ -252,7 +251,7 @@ class IncarnationLoader {
 	};
 
 	#source(url: string, read: () => LoadFnOutput): Source {
-		return getOrAdd(this.#sources, url, () => {
+		return this.#sources.getOrInsertComputed(url, () => {
 			const { format, source } = read();
 			const loaded = compilable(url, format ?? 'module', source);
 			if (loaded.format === 'module' && !isPlatform(url))
@@ -262,10 +261,10 @@ class IncarnationLoader {
 	}
 
 	#replacement(replacements: ReadonlyMap<string, string>, url: string, text: string): Source {
-		const sources = getOrAdd(this.#replaced, replacements, () => new Map());
+		const sources = this.#replaced.getOrInsertComputed(replacements, () => new Map());
 		const ofCode = /\.m?ts$/.test(url) ? 'module-typescript' : 'module';
 		const format = url.endsWith('.json') ? 'json' : ofCode;
-		return getOrAdd(sources, url, () => compilable(url, format, text));
+		return sources.getOrInsertComputed(url, () => compilable(url, format, text));
 	}
 }
 

@@ -2,7 +2,6 @@
 
 import type { Migration } from 'flotilla';
 import { migrationsFrom as readMigrations } from 'flotilla/migrations';
-import { getOrAdd } from '../kernel/collections.ts';
 import { runOutside } from '../kernel/kernel.ts';
 
 const byDirectory = new Map<string, readonly Migration[]>();
@@ -10,5 +9,5 @@ const byDirectory = new Map<string, readonly Migration[]>();
 /** Reads each directory once for each thread. Each process gets its own copy. */
 export function migrationsFrom(directory: URL | string): readonly Migration[] {
 	const read = () => runOutside(() => readMigrations(directory));
-	return getOrAdd(byDirectory, String(directory), read).map((one) => ({ ...one }));
+	return byDirectory.getOrInsertComputed(String(directory), read).map((one) => ({ ...one }));
 }

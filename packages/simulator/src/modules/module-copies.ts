@@ -1,4 +1,3 @@
-import { getOrAdd } from '../kernel/collections.ts';
 import { packageOf, tagged } from '../kernel/tagged-url.ts';
 import type { ImportKind } from './factory-source.ts';
 import type { LoadOptions } from './load-options.ts';
@@ -32,7 +31,7 @@ export class ModuleCopies {
 	add(incarnation: number, options: LoadOptions): void {
 		if (options.ownPackages !== undefined) this.#ownPackages.set(incarnation, options.ownPackages);
 		this.#choosePlatform(incarnation, options);
-		getOrAdd(this.#shared, incarnation, () => this.#chooseShared(incarnation, options));
+		this.#shared.getOrInsertComputed(incarnation, () => this.#chooseShared(incarnation, options));
 	}
 
 	/** Returns the incarnation whose copy of the platform this one uses; `undefined` for the original. */
@@ -78,7 +77,7 @@ export class ModuleCopies {
 		const key = JSON.stringify(changes);
 		this.#platforms.set(
 			incarnation,
-			getOrAdd(this.#changedPlatforms, key, () => incarnation),
+			this.#changedPlatforms.getOrInsertComputed(key, () => incarnation),
 		);
 	}
 }

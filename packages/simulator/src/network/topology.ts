@@ -1,5 +1,5 @@
 import { hashOf } from '../kernel/chance.ts';
-import { getOrAdd, Latest } from '../kernel/collections.ts';
+import { Latest } from '../kernel/collections.ts';
 import type { Kernel, SimulatedProcess } from '../kernel/kernel.ts';
 import type { ConnectionEnd, Medium } from './connection-end.ts';
 import { Link } from './link.ts';
@@ -62,14 +62,14 @@ export class Topology implements Medium {
 	}
 
 	makeMachine(name: string): Machine {
-		return getOrAdd(this.#machines, name, () => new Machine(name));
+		return this.#machines.getOrInsertComputed(name, () => new Machine(name));
 	}
 
 	link(from: string, to: string): Link {
-		const links = getOrAdd(this.#links, from, () => new Map());
+		const links = this.#links.getOrInsertComputed(from, () => new Map());
 		const make = () =>
 			new Link(this.kernel, { from, to, baseDelayMs: this.#baseDelayMs(from, to) });
-		return getOrAdd(links, to, make);
+		return links.getOrInsertComputed(to, make);
 	}
 
 	*links(): Iterable<Link> {
@@ -78,7 +78,7 @@ export class Topology implements Medium {
 
 	/** Registers an open end of a process. */
 	keep(end: ConnectionEnd): void {
-		getOrAdd(this.#ends, end.process, () => new Set()).add(end);
+		this.#ends.getOrInsertComputed(end.process, () => new Set()).add(end);
 	}
 
 	forget(end: ConnectionEnd): void {

@@ -2,7 +2,7 @@ import type { App, Contract, Service } from 'flotilla';
 import { type currentContext, lastingAddress, type WorkOrigin } from 'flotilla/engine';
 import { identityOf, type Operation } from 'flotilla/gateway';
 import type { Projection } from 'flotilla/projections';
-import { getOrAdd, mapped } from '../kernel/collections.ts';
+import { mapped } from '../kernel/collections.ts';
 import { captureCallSite } from './call-site.ts';
 import type { Members, Method } from './members.ts';
 import { RecordedHandles, withTextOf } from './recorded-handles.ts';
@@ -162,7 +162,7 @@ class RecordedService {
 					this.#background(`${name} on ${address}`, handler, address),
 				);
 			const { subscribers } = this.#recording;
-			getOrAdd(subscribers, address, () => new Set()).add(name);
+			subscribers.getOrInsertComputed(address, () => new Set()).add(name);
 			return withSubscriber(given, (handler) => this.#subscriber(address, handler));
 		});
 	}

@@ -1,6 +1,6 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import type { SqlResult, SqlStatement } from 'flotilla/engine';
-import { getOrAdd, Latest } from '../kernel/collections.ts';
+import { Latest } from '../kernel/collections.ts';
 import type { Kernel, Timeout } from '../kernel/kernel.ts';
 import { limits } from '../limits.ts';
 import type { SimulatedLogRecord } from '../machine/logs.ts';
@@ -204,7 +204,7 @@ export class Recording {
 		const action = this.actionOf(run, given);
 		run.actions.push(action);
 		transaction?.actions.push(action);
-		getOrAdd(this.#causes, `${run.traceId} ${action.target}`, () => []).push(action);
+		this.#causes.getOrInsertComputed(`${run.traceId} ${action.target}`, () => []).push(action);
 		return action;
 	}
 

@@ -1,4 +1,3 @@
-import { getOrAdd } from '../kernel/collections.ts';
 import { assignedValue } from './assignments.ts';
 import { bindingsOf } from './bindings.ts';
 import { isKeyColumn } from './identifiers.ts';
@@ -33,7 +32,7 @@ export function historiesOf(writes: readonly RecordedStatement[]): readonly RowH
 	const histories = new Map<string, RowHistory>();
 	for (const write of writes) {
 		for (const { value } of insertedBy(write))
-			getOrAdd(inserts, String(value), () => []).push(write);
+			inserts.getOrInsertComputed(String(value), () => []).push(write);
 		const change = stateWriteOf(write);
 		if (change === undefined) continue;
 		for (const keys of rowsOf(write)) {
@@ -43,7 +42,9 @@ export function historiesOf(writes: readonly RecordedStatement[]): readonly RowH
 				change.column,
 				...keys.map(({ value }) => value).sort(),
 			].join();
-			getOrAdd(histories, name, () => ({ keys, creation, changes: [] })).changes.push(change);
+			histories
+				.getOrInsertComputed(name, () => ({ keys, creation, changes: [] }))
+				.changes.push(change);
 		}
 	}
 	return [...histories.values()];

@@ -1,7 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { getOrAdd } from '../kernel/collections.ts';
 import { runOutside } from '../kernel/kernel.ts';
 import { resolvedImport } from '../modules/incarnation.ts';
 import { type CallSite, isOfApp, lineAndCallerOf, linesOf, type SourceLine } from './call-site.ts';
@@ -87,7 +86,7 @@ export class Sources {
 	/** Returns the first match in a module, or in a file of the app that it imports. */
 	find(pattern: RegExp, url: string): RegExpExecArray | undefined {
 		const search = () => this.#search(pattern, [url]).next().value?.match ?? null;
-		return getOrAdd(this.#matches, `${url} ${pattern}`, search) ?? undefined;
+		return this.#matches.getOrInsertComputed(`${url} ${pattern}`, search) ?? undefined;
 	}
 
 	/** Whether any file of the app matches. */
@@ -190,7 +189,9 @@ export class Sources {
 	/** The text of a file without its comments; empty if the pattern is not in it. That spares most files the tokenizer. */
 	#codeFor(pattern: RegExp, url: string): string {
 		const text = this.#textOf(url);
-		return text.search(pattern) < 0 ? '' : getOrAdd(this.#code, url, () => withoutComments(text));
+		return text.search(pattern) < 0
+			? ''
+			: this.#code.getOrInsertComputed(url, () => withoutComments(text));
 	}
 
 	#textOf(url: string): string {
@@ -198,7 +199,7 @@ export class Sources {
 	}
 
 	#linesOf(url: string): readonly string[] {
-		return getOrAdd(this.#files, url, () => {
+		return this.#files.getOrInsertComputed(url, () => {
 			try {
 				const read = () => readFileSync(new URL(url), 'utf8');
 				return (this.#replacements?.get(url) ?? runOutside(read)).split(LINE_BREAK);

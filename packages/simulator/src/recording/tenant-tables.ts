@@ -1,5 +1,5 @@
 import type { SqlRow } from 'flotilla/engine';
-import { getOrAdd, memoized } from '../kernel/collections.ts';
+import { memoized } from '../kernel/collections.ts';
 import { bindingsOf } from './bindings.ts';
 import { isKeyColumn } from './identifiers.ts';
 import type { Recording } from './recording.ts';
@@ -30,7 +30,9 @@ export function tenantTablesOf({ transactions, traits }: Recording): TenantTable
 		for (const one of statements) {
 			if (one.shape.isPlatform || tenantOf(one) === undefined) continue;
 			for (const name of one.shape.tables)
-				getOrAdd(uses, `${service} ${name}`, () => ({ name, statements: [] })).statements.push(one);
+				uses
+					.getOrInsertComputed(`${service} ${name}`, () => ({ name, statements: [] }))
+					.statements.push(one);
 		}
 	}
 	return [...uses].flatMap(([key, { name, statements }]) => {
@@ -60,7 +62,7 @@ export class TenantTable {
 		for (const insert of this.inserts.filter(({ changes }) => changes !== 0)) {
 			for (const { column, value } of insertedCellsOf(insert)) {
 				this.#inserted.add(fieldKeyOf(column));
-				getOrAdd(this.#insertsByValue, value, () => []).push(insert);
+				this.#insertsByValue.getOrInsertComputed(value, () => []).push(insert);
 			}
 		}
 	}

@@ -2,7 +2,7 @@ import type { App, Client, Contract, Principal, Result } from 'flotilla';
 import type { Operation } from 'flotilla/gateway';
 import { identityOf } from 'flotilla/gateway';
 import { isPromise } from '../kernel/assertions.ts';
-import { getOrAdd, Latest, mapped } from '../kernel/collections.ts';
+import { Latest, mapped } from '../kernel/collections.ts';
 import { type CallSite, captureCallSite } from '../recording/call-site.ts';
 import { withHandlers } from '../recording/with-handlers.ts';
 
@@ -93,7 +93,9 @@ export class CallMonitor {
 	/** Wraps an app so that its handlers report their responses. `onRun` is called when one begins. */
 	watched(app: App, onRun?: () => void): App {
 		for (const { contract } of app.services)
-			getOrAdd(this.#versions, contract.name, () => new Set<number>()).add(contract.version);
+			this.#versions
+				.getOrInsertComputed(contract.name, () => new Set<number>())
+				.add(contract.version);
 		return {
 			...app,
 			services: app.services.map((service) =>
@@ -207,7 +209,7 @@ export class CallMonitor {
 	#question(address: string, input: unknown, principal: Principal | undefined): Question {
 		const key = JSON.stringify([address, principal && identityOf(principal), input]);
 		const make = (): Question => ({ results: new Set(), asked: 0, handled: 0, unresolved: 0 });
-		return getOrAdd(this.#questions, key, make);
+		return this.#questions.getOrInsertComputed(key, make);
 	}
 }
 

@@ -20,7 +20,6 @@ import { SimulatedConnection } from '../database/simulated-connection.ts';
 import { SqliteEngine } from '../database/sqlite-engine.ts';
 import { SimulatedDisk } from '../disk/simulated-disk.ts';
 import { clockOf } from '../kernel/clock.ts';
-import { getOrAdd } from '../kernel/collections.ts';
 import type { Death, Kernel, SimulatedProcess } from '../kernel/kernel.ts';
 import { faultPointsOf } from '../machine/host.ts';
 import type { LogBook } from '../machine/logs.ts';
@@ -223,8 +222,7 @@ export class SimulatedHardware {
 	}
 
 	#storage(machine: string): EmbeddedStorage {
-		return getOrAdd(
-			this.#storages,
+		return this.#storages.getOrInsertComputed(
 			machine,
 			() => new EmbeddedStorage(this.#options.kernel, machine),
 		);
@@ -232,6 +230,9 @@ export class SimulatedHardware {
 
 	#disk(machine: string): SimulatedDisk {
 		const { kernel, fail } = this.#options;
-		return getOrAdd(this.#disks, machine, () => new SimulatedDisk({ kernel, machine, fail }));
+		return this.#disks.getOrInsertComputed(
+			machine,
+			() => new SimulatedDisk({ kernel, machine, fail }),
+		);
 	}
 }

@@ -2,7 +2,6 @@ import { isDeclaredError } from 'flotilla';
 import type { SqlRow } from 'flotilla/engine';
 import { statementInWords } from '../database/statement-text.ts';
 import { messageOf } from '../kernel/assertions.ts';
-import { getOrAdd } from '../kernel/collections.ts';
 import { truncated } from '../kernel/truncated.ts';
 import { type CallSite, lineAndCallerOf } from '../recording/call-site.ts';
 import { type Recording, textOf } from '../recording/recording.ts';
@@ -138,7 +137,7 @@ function updatedColumns({ parts }: Causes, { transactions }: Recording): Updated
 	const own = parts.flatMap((part) => (isRun(part) ? part.transactions : part));
 	const columns = new Map<string | undefined, Set<string>>();
 	for (const { shape } of [...own, ...transactions].flatMap(writesOf)) {
-		const ofTable = getOrAdd(columns, shape.target, () => new Set());
+		const ofTable = columns.getOrInsertComputed(shape.target, () => new Set());
 		for (const column of shape.assigned) if (!isTimeOfChange(column)) ofTable.add(column);
 	}
 	return columns;

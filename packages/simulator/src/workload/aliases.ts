@@ -1,5 +1,4 @@
 import type { Operation } from 'flotilla/gateway';
-import { getOrAdd } from '../kernel/collections.ts';
 import { type Binding, bindingsOf } from '../recording/bindings.ts';
 import { type HandlerRun, type RecordedStatement, rootOf } from '../recording/records.ts';
 import { scalarsIn } from '../recording/values.ts';
@@ -68,7 +67,10 @@ export class Aliases {
 		const [field, other] = new Set(fieldsWith(value, call.input));
 		// With the same value in two fields, either may be the one that was used.
 		if (other !== undefined || !this.#operations.has(call.address)) return;
-		const uses = getOrAdd(this.#uses, `${call.address} ${column.key}`, () => new IdUses());
+		const uses = this.#uses.getOrInsertComputed(
+			`${call.address} ${column.key}`,
+			() => new IdUses(),
+		);
 		uses.add(call, field, value);
 		// Unlike a number, a string says enough once its name shows that it is an id.
 		if (!field || (typeof value === 'string' && isKey(field))) return;

@@ -1,5 +1,4 @@
 import type { Suspicion } from '../checks/suspicion.ts';
-import { getOrAdd } from '../kernel/collections.ts';
 import { textOf } from '../recording/recording.ts';
 import {
 	type Action,
@@ -55,7 +54,7 @@ export class BusyLoops {
 	began(run: HandlerRun): void {
 		const cycle = beginsBackgroundWork(run) ? cycleOf(run) : undefined;
 		if (cycle === undefined) return;
-		const loop = getOrAdd(this.#loops, run.name, () => ({
+		const loop = this.#loops.getOrInsertComputed(run.name, () => ({
 			first: run,
 			repetitions: 0,
 			byTrace: new Map(),

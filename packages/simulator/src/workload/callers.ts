@@ -1,7 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { errorTable, isDeclaredError, isFlotillaError, type Principal } from 'flotilla';
 import { identityOf } from 'flotilla/gateway';
-import { getOrAdd } from '../kernel/collections.ts';
 import { keyOf } from '../recording/recorded-service.ts';
 import { textOf } from '../recording/recording.ts';
 import { type HandlerRun, hasEffect, hasResponded, outermostOf } from '../recording/records.ts';
@@ -187,8 +186,7 @@ export class Callers {
 		const { target, input, principal, idempotencyKey } = call;
 		const { world } = this.#host;
 		const { service, name, kind, streaming } = target.operation;
-		const client = getOrAdd(
-			this.#clients,
+		const client = this.#clients.getOrInsertComputed(
 			textOf([service, principal]),
 			() => world.client(target.contract, { principal }) as unknown as Methods,
 		);

@@ -1,5 +1,4 @@
 import type { RandomSource } from 'flotilla/engine';
-import { getOrAdd } from '../kernel/collections.ts';
 
 /** An option with its weight before anything was learned. */
 export type Weighted<T> = readonly [option: T, weight: number];
@@ -53,7 +52,10 @@ export class Choices {
 	/** Like `weighted`, but prefers the options that have been successful for this question. */
 	learned<T extends string>(question: string, options: readonly Weighted<T>[]): T {
 		const scoreOf = (option: T): Score =>
-			getOrAdd(this.#scores, `${question} ${option}`, () => ({ successes: 0, failures: 0 }));
+			this.#scores.getOrInsertComputed(`${question} ${option}`, () => ({
+				successes: 0,
+				failures: 0,
+			}));
 		const possible = options.filter(([, weight]) => weight > 0);
 		const mean = meanOf(possible.map(([one]) => scoreOf(one)));
 		const rateOf = ({ successes, failures }: Score): number =>

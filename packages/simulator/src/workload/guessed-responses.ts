@@ -1,6 +1,5 @@
 import { withCauses } from 'flotilla/engine';
 import { type Chance, hashOf } from '../kernel/chance.ts';
-import { getOrAdd } from '../kernel/collections.ts';
 import { linesOf } from '../recording/call-site.ts';
 import { type Action, type HandlerRun, isWritingRequest } from '../recording/records.ts';
 import type { Sources } from '../recording/sources.ts';
@@ -55,7 +54,7 @@ export class GuessedResponses {
 
 	/** Returns the same for each call with one request. */
 	responseTo(request: Action): GuessedResponse {
-		return getOrAdd(this.#responses, request, () => this.#guess(request));
+		return this.#responses.getOrInsertComputed(request, () => this.#guess(request));
 	}
 
 	/** Takes the error of the handler that has sent a request. Returns whether its next attempt gets another response. */
@@ -109,7 +108,7 @@ export class GuessedResponses {
 		// A segment with a digit is probably an id.
 		const path = new URL(urlOf(target)).pathname.replaceAll(/[^/]*\d[^/]*/g, '*');
 		const key = `${run.name} ${target.split('/', 3).join()} ${path}`;
-		return getOrAdd(this.#endpoints, key, () => ({
+		return this.#endpoints.getOrInsertComputed(key, () => ({
 			issues: new Map(),
 			seen: new Set<string>(),
 			mayDecline: true,

@@ -1,4 +1,3 @@
-import { getOrAdd } from '../kernel/collections.ts';
 import type { Scalar } from './entity.ts';
 
 /** The share of the calls in which a field must have supplied the id. */
@@ -13,7 +12,8 @@ export class IdUses {
 	/** @param field The field of the call's input that has the id, if there is one. */
 	add(call: object, field: string | undefined, id: Scalar): void {
 		this.#calls.add(call);
-		if (field !== undefined) getOrAdd(this.#matches, field, () => new Map()).set(call, id);
+		if (field !== undefined)
+			this.#matches.getOrInsertComputed(field, () => new Map()).set(call, id);
 	}
 
 	/** Whether the ids have followed the values of a field. */

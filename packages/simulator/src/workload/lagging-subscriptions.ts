@@ -1,4 +1,3 @@
-import { getOrAdd } from '../kernel/collections.ts';
 import { faultScope } from '../kernel/fault-decisions.ts';
 import type { Kernel } from '../kernel/kernel.ts';
 
@@ -28,7 +27,7 @@ export class LaggingSubscriptions {
 		const { chance, faults } = this.#kernel;
 		const scope = faultScope(`${subscriber} on ${event}`);
 		if (chance.draw(scope.hash, 0) >= LAGGING_SHARE) return 0;
-		const counts = getOrAdd(this.#counts, scope.name, () => ({ deliveries: 0, late: 0 }));
+		const counts = this.#counts.getOrInsertComputed(scope.name, () => ({ deliveries: 0, late: 0 }));
 		if (counts.late >= LATE_EVENTS_MAX) return 0;
 		const text = (): string => `${event} reaches ${subscriber} ${LATE_MS} ms late`;
 		const count = counts.deliveries++;

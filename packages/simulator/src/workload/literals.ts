@@ -1,5 +1,4 @@
 import { sample, stringMatching } from 'fast-check';
-import { getOrAdd } from '../kernel/collections.ts';
 import { runOutside } from '../kernel/kernel.ts';
 import type { Choices } from './choices.ts';
 import type { Scalar } from './entity.ts';
@@ -115,7 +114,7 @@ export class Literals {
 			(size === 'supply' && (isMoney || QUANTITY.test(name)) && !PRICE.test(name)) ||
 			(isMoney && LIMIT.test(name));
 		const scale = isSupply
-			? getOrAdd(this.#scales, name, () => this.#choices.pick(SUPPLY_SCALES))
+			? this.#scales.getOrInsertComputed(name, () => this.#choices.pick(SUPPLY_SCALES))
 			: 1;
 		const unit = Math.min(
 			(isMoney ? this.#moneyUnit : 1) * scale,
@@ -216,8 +215,7 @@ function patternOf(pattern: string): RegExp {
 			return undefined;
 		}
 	};
-	return getOrAdd(
-		patterns,
+	return patterns.getOrInsertComputed(
 		pattern,
 		() => compiled(UNICODE.test(pattern) ? 'u' : '') ?? compiled('v') ?? /(?:)/,
 	);
@@ -239,7 +237,7 @@ function matchingAll(schema: Schema): readonly string[] {
 
 /** The samples depend only on the pattern, so that all runs of a thread can share them. */
 function matching(pattern: string): readonly string[] {
-	return getOrAdd(samples, pattern, () => {
+	return samples.getOrInsertComputed(pattern, () => {
 		try {
 			const strings = runOutside(() => stringMatching(patternOf(pattern)));
 			const some = runOutside(() => sample(strings, { seed: 1, numRuns: 100, unbiased: true }));

@@ -1,4 +1,3 @@
-import { getOrAdd } from '../kernel/collections.ts';
 import { bindingsOf } from '../recording/bindings.ts';
 import { type RecordedStatement, rootOf } from '../recording/records.ts';
 import { fieldKeyOf } from '../recording/used-columns.ts';
@@ -37,7 +36,7 @@ export class Lookups {
 			const [field, other] = new Set(fieldsWith(value, input));
 			// With the same value in two fields, either may be the one that was looked up.
 			if (field === undefined || other !== undefined) continue;
-			const columns = getOrAdd(this.#columns, `${address} ${field}`, () => new Set());
+			const columns = this.#columns.getOrInsertComputed(`${address} ${field}`, () => new Set());
 			for (const table of shape.tables) {
 				columns.add(columnKeyOf(transaction.service, table, column));
 				columns.add(columnKeyOf(transaction.service, table, UNNAMED));
@@ -49,7 +48,7 @@ export class Lookups {
 		const add = (table: string, column: string, value: unknown): void => {
 			if (typeof value !== 'string') return;
 			const key = columnKeyOf(transaction.service, table, column);
-			getOrAdd(this.#values, key, () => new Set()).add(value);
+			this.#values.getOrInsertComputed(key, () => new Set()).add(value);
 		};
 		if (shape.target !== undefined) {
 			for (const { role, column, value } of bindingsOf(statement))

@@ -1,6 +1,5 @@
 import type { Operation } from 'flotilla/gateway';
 import { missingScope } from 'flotilla/gateway';
-import { getOrAdd } from '../kernel/collections.ts';
 import { textOf } from '../recording/recording.ts';
 import { isCancelled } from '../recording/values.ts';
 import type { Exchange } from '../scenario/call-monitor.ts';
@@ -65,7 +64,7 @@ export class Memory {
 
 	stageOf(field: Field, value: Scalar, { address }: Operation): Stage {
 		const id = this.ids.of(field, value);
-		const stage = getOrAdd(this.#stagesInContext, id, () =>
+		const stage = this.#stagesInContext.getOrInsertComputed(id, () =>
 			this.#inContext(id, this.sources.of(field, value)),
 		);
 		const isRejected = this.#rejections.get(id)?.has(address);
@@ -88,7 +87,7 @@ export class Memory {
 	/** Takes the input of a call that has failed with a declared error. */
 	failed(operation: Operation, input: unknown): void {
 		for (const id of this.ids.ofInput(operation, input))
-			getOrAdd(this.#rejections, id, () => new Set()).add(operation.address);
+			this.#rejections.getOrInsertComputed(id, () => new Set()).add(operation.address);
 	}
 
 	/** Takes a change that no response has shown. */

@@ -1,4 +1,4 @@
-import { getOrAdd, memoized } from '../kernel/collections.ts';
+import { memoized } from '../kernel/collections.ts';
 import type { Entity } from './entity.ts';
 import { matchesOf } from './inputs.ts';
 import type { Memory, Stage } from './memory.ts';
@@ -103,7 +103,12 @@ export class Moves {
 	);
 
 	#matchesOf({ target, entity }: Move): readonly Match[] {
-		const known = getOrAdd(this.#matches, entity, () => new Map<Target, readonly Match[]>());
-		return getOrAdd(known, target, () => matchesOf(target.operation, entity, this.#memory.aliases));
+		const known = this.#matches.getOrInsertComputed(
+			entity,
+			() => new Map<Target, readonly Match[]>(),
+		);
+		return known.getOrInsertComputed(target, () =>
+			matchesOf(target.operation, entity, this.#memory.aliases),
+		);
 	}
 }

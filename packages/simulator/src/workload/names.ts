@@ -1,5 +1,5 @@
 import type { Operation } from 'flotilla/gateway';
-import { getOrAdd, memoized } from '../kernel/collections.ts';
+import { memoized } from '../kernel/collections.ts';
 import type { Scalar } from './entity.ts';
 
 /** Splits a name into its words, in lower case and singular: `roomIds` gives `room` and `id`. */
@@ -17,7 +17,7 @@ interface Meaning {
 const meanings = new Map<string, Meaning>();
 
 function meaningOf(name: string): Meaning {
-	return getOrAdd(meanings, name, () => {
+	return meanings.getOrInsertComputed(name, () => {
 		const words = split(name);
 		const thing = words.findLast((word) => word !== 'id');
 		return { words, thing, isKey: KEY_WORDS.has(words.at(-1) ?? '') };

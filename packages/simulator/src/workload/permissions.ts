@@ -1,4 +1,3 @@
-import { getOrAdd } from '../kernel/collections.ts';
 import { isDenial } from '../recording/values.ts';
 import type { Choices } from './choices.ts';
 import type { Roles } from './sources.ts';
@@ -34,7 +33,7 @@ export class Permissions {
 	): void {
 		tallyOf(this.#errors, call.code)[accepted === undefined ? 'no' : 'yes']++;
 		if (accepted === undefined) return;
-		const tallies = getOrAdd(this.#roles, call.address, () => new Map());
+		const tallies = this.#roles.getOrInsertComputed(call.address, () => new Map());
 		for (const [role, subject] of call.roles) {
 			if (subject === accepted) tallyOf(tallies, role).yes++;
 			else if (rejected.includes(subject)) tallyOf(tallies, role).no++;
@@ -55,5 +54,5 @@ export class Permissions {
 }
 
 function tallyOf(tallies: Map<string, Tally>, name: string): Tally {
-	return getOrAdd(tallies, name, () => ({ yes: 0, no: 0 }));
+	return tallies.getOrInsertComputed(name, () => ({ yes: 0, no: 0 }));
 }

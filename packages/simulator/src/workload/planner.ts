@@ -1,5 +1,4 @@
 import { messageOf } from '../kernel/assertions.ts';
-import { getOrAdd } from '../kernel/collections.ts';
 import type { RecordedStatement, RecordedTransaction } from '../recording/records.ts';
 import { errorOf } from '../recording/records.ts';
 import { isDenial } from '../recording/values.ts';
@@ -474,7 +473,7 @@ export class Planner {
 
 	/** Names the most frequent error, and a denial. Another rare one is mostly about a call that was meant to fail, such as with an unknown id. */
 	#hintAtFailure(target: Target, code: string): void {
-		const counts = getOrAdd(this.#errorCounts, target, () => new Map());
+		const counts = this.#errorCounts.getOrInsertComputed(target, () => new Map());
 		const count = (counts.get(code) ?? 0) + 1;
 		counts.set(code, count);
 		const [usual = code] = [...counts].reduce(

@@ -1,4 +1,3 @@
-import { getOrAdd } from '../kernel/collections.ts';
 import type { DueWork } from './due-work.ts';
 
 /** `slow` work may still end, but has had all the time that a run gives it. */
@@ -32,7 +31,7 @@ export class Settling {
 				isRunning &&
 				(this.#attempts.has(id) ? attempts === this.#attempts.get(id) : this.#oldest.has(id)),
 		);
-		for (const { id, attempts = 0 } of due) getOrAdd(this.#attempts, id, () => attempts);
+		for (const { id, attempts = 0 } of due) this.#attempts.getOrInsertComputed(id, () => attempts);
 		if (!hasAdvanced && !isWithinTimeout) return 'stalled';
 		const isBusy = activity - this.#firstActivity > ACTIVITY_MAX;
 		return ++this.#periods >= PERIODS_MAX || isBusy ? 'slow' : 'progressing';

@@ -1,5 +1,4 @@
 import type { Operation } from 'flotilla/gateway';
-import { getOrAdd } from '../kernel/collections.ts';
 import type { Entity, Scalar } from './entity.ts';
 import type { Ids } from './ids.ts';
 import { type Field, isKey } from './names.ts';
@@ -33,7 +32,7 @@ export class Sources {
 	add(operation: Operation, entities: readonly Entity[]): void {
 		for (const entity of entities) {
 			for (const id of this.#ids.ofEntity(entity).values())
-				getOrAdd(this.#byId, id, () => ({ operation, entity }));
+				this.#byId.getOrInsertComputed(id, () => ({ operation, entity }));
 		}
 	}
 

@@ -1,5 +1,4 @@
 import type { Suspicion } from '../checks/suspicion.ts';
-import { getOrAdd } from '../kernel/collections.ts';
 import { textOf } from '../recording/recording.ts';
 import type { HandlerRun, RecordedStatement } from '../recording/records.ts';
 import { scalarsIn } from '../recording/values.ts';
@@ -43,7 +42,7 @@ export class StatementLoops {
 		if (run === undefined || this.#dismissed.has(run.name)) return;
 		// A transaction that runs again repeats its statements too.
 		if (recorded === statements[0] && before.length > 0) this.#issued.delete(run);
-		const issued = getOrAdd(this.#issued, run, () => ({
+		const issued = this.#issued.getOrInsertComputed(run, () => ({
 			count: 0,
 			rowsMax: 0,
 			texts: new Set<string>(),

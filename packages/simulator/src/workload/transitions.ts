@@ -1,5 +1,4 @@
 import type { Operation } from 'flotilla/gateway';
-import { getOrAdd } from '../kernel/collections.ts';
 import { UNKNOWN } from './memory.ts';
 import type { Field } from './names.ts';
 
@@ -48,7 +47,9 @@ export class Transitions {
 	/** Above 0 and at most `UNTRIED`. It is high if a transition is new, or has succeeded rarely, or leads to such a one. */
 	interestIn(transition: Transition, steps: number = STEPS_AHEAD): number {
 		this.#interests[steps] ??= new Map();
-		return getOrAdd(this.#interests[steps], transition, () => this.#estimate(transition, steps));
+		return this.#interests[steps].getOrInsertComputed(transition, () =>
+			this.#estimate(transition, steps),
+		);
 	}
 
 	#estimate(transition: Transition, steps: number): number {
@@ -96,7 +97,7 @@ export class Transitions {
 
 	#change(transition: Transition): Tally {
 		this.#interests = [];
-		return getOrAdd(this.#tallies, transition, () => ({
+		return this.#tallies.getOrInsertComputed(transition, () => ({
 			successes: 0,
 			failures: 0,
 			next: new Set<never>(),

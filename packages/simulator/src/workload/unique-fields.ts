@@ -1,4 +1,3 @@
-import { getOrAdd } from '../kernel/collections.ts';
 import { asObject, type Entity } from './entity.ts';
 import { isKey } from './names.ts';
 
@@ -48,7 +47,7 @@ export class UniqueFields {
 		const empty = (): History => ({ accepted: new Set(), clashes: 0, isShared: false });
 		for (const [field, value] of Object.entries(asObject(input))) {
 			if (typeof value === 'string' && !isKey(field))
-				yield [getOrAdd(this.#histories, `${address} ${field}`, empty), value];
+				yield [this.#histories.getOrInsertComputed(`${address} ${field}`, empty), value];
 		}
 	}
 }

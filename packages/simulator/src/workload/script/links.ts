@@ -1,5 +1,4 @@
 import type { Operation } from 'flotilla/gateway';
-import { getOrAdd } from '../../kernel/collections.ts';
 import type { AliasNames } from '../aliases.ts';
 import { isScalar, type Scalar } from '../entity.ts';
 import { affinityOf, type Field, isKey, topicOf, wordsOf } from '../names.ts';
@@ -29,7 +28,7 @@ export class Links {
 	responded(call: CallLink['call'], operation: Operation, output: unknown): void {
 		for (const leaf of this.#leavesOf(output, 'id', operation)) {
 			if (this.#invented.has(leaf.value) || !mayBeId(leaf)) continue;
-			getOrAdd(this.#returned, leaf.value, () => []).push({ ...leaf, call });
+			this.#returned.getOrInsertComputed(leaf.value, () => []).push({ ...leaf, call });
 		}
 	}
 

@@ -1,5 +1,4 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
-import { getOrAdd } from '../../kernel/collections.ts';
 import {
 	type HandlerRun,
 	outermostOf,
@@ -229,7 +228,7 @@ export class ScriptedUsers implements Users {
 	}
 
 	#send(call: ScriptedCall, trigger: Trigger = {}): Promise<void> {
-		return getOrAdd(this.#sent, call, async () => {
+		return this.#sent.getOrInsertComputed(call, async () => {
 			const { log, callers } = this.#parts;
 			const { id, idempotencyKey, mayGiveUp = false } = call;
 			const { outputs } = log;
@@ -240,7 +239,7 @@ export class ScriptedUsers implements Users {
 			const planned = { target: this.#targets.get(id) as Target, input, principal, idempotencyKey };
 			const outcome = await log.send(planned, { id, mayGiveUp, ...trigger });
 			this.#ended.add(call);
-			const first = getOrAdd(this.#outcomes, idempotencyKey, () => outcome);
+			const first = this.#outcomes.getOrInsertComputed(idempotencyKey, () => outcome);
 			callers.compare(planned, first, outcome);
 		});
 	}

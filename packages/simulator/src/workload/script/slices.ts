@@ -1,4 +1,4 @@
-import { getOrAdd, memoized } from '../../kernel/collections.ts';
+import { memoized } from '../../kernel/collections.ts';
 import {
 	concernSameRows,
 	identifiersIn,
@@ -41,13 +41,15 @@ export class Slices {
 	constructor(calls: readonly ScriptedCall[], log: CallLog, recording: Recording) {
 		const byTrace = new Map<string, readonly number[]>();
 		this.#calls = new Map(calls.map((call) => [call.id, call]));
-		this.#callsBehind = (run) => getOrAdd(byTrace, run.traceId, () => log.callsBehind(run));
+		this.#callsBehind = (run) =>
+			byTrace.getOrInsertComputed(run.traceId, () => log.callsBehind(run));
 		this.#writes = Map.groupBy(recording.transactions.flatMap(writesOf), tableOf);
 		this.#senders = recording.runs.filter(({ actions }) =>
 			actions.some(({ target }) => target === SIGNALS || target === CANCELS),
 		);
 		for (const run of recording.runs) {
-			for (const id of this.#callsBehind(run)) getOrAdd(this.#runs, id, () => []).push(run);
+			for (const id of this.#callsBehind(run))
+				this.#runs.getOrInsertComputed(id, () => []).push(run);
 		}
 	}
 

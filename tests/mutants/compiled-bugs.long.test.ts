@@ -3,24 +3,30 @@ import assert from 'node:assert/strict';
 import { sep } from 'node:path';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { API } from 'typescript/unstable/sync';
+import { createFileSystemLayer } from 'typescript/fs';
+import { API, type Snapshot } from 'typescript/sync';
 import { bank } from './bank.ts';
 import { replacementsOf } from './mutant.ts';
 
 /** Checks one changed file after another, in one compiler and without writing them. */
 class Checker {
-	#changed: { readonly path: string; readonly source: string } | undefined;
-	readonly #api = new API({
-		fs: { readFile: (path) => (path === this.#changed?.path ? this.#changed.source : undefined) },
-	});
+	readonly #api = new API();
+	/** The unchanged projects, by the path of their configuration. */
+	readonly #originals = new Map<string, Snapshot>();
 
 	errorsOf(url: string, source: string): readonly string[] {
 		const path = fileURLToPath(url).replaceAll(sep, '/');
 		const config = `${path.slice(0, path.lastIndexOf('/src/'))}/tsconfig.json`;
-		const changed = [path, this.#changed?.path ?? path];
-		this.#changed = { path, source };
-		using snapshot = this.#api.updateSnapshot({ openProjects: [config], fileChanges: { changed } });
-		const project = snapshot.getProject(config) ?? assert.fail(`${config} is not a project`);
+		const original = this.#originals.getOrInsertComputed(config, () =>
+			this.#api.createSnapshot({ openProjects: [config] }),
+		);
+		using snapshot = original.update({
+			fileSystem: createFileSystemLayer([[path, source]]),
+			fileNotifications: { changed: [path] },
+			ensurePrograms: true,
+		});
+		const project =
+			snapshot.getConfiguredProject(config) ?? assert.fail(`${config} is not a project`);
 		return project.program.getSemanticDiagnostics(path).map(({ text }) => text);
 	}
 

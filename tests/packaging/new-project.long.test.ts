@@ -11,6 +11,7 @@ import { buildahIn, makeBase, runReadOnly, shopProject } from './image.ts';
 import { startInShell } from './running.ts';
 
 const directory = join(emptyDirectory('new'), 'my-app');
+const env = environmentOf(process.execPath);
 
 before(async () => {
 	const project = JSON.parse(await newProject(directory));
@@ -31,7 +32,7 @@ test(`a new project's tests and simulation pass`, async () => {
 });
 
 test(`a new project is called while it is developed`, async () => {
-	await using dev = startInShell('npm run dev -- --port 0', directory);
+	await using dev = startInShell('npm run dev -- --port 0', directory, env);
 	await dev.says(/npx flotilla call cards\.\w+ /);
 	const call = (text: string) => must(`npx flotilla call ${text} --json`, directory);
 	const card = 'ada';
@@ -42,7 +43,7 @@ test(`a new project is called while it is developed`, async () => {
 });
 
 test(`a new project runs in production and rejects anonymous calls`, async () => {
-	await using run = startInShell('node_modules/.bin/flotilla run --port 0 --json', directory);
+	await using run = startInShell('node_modules/.bin/flotilla run --port 0 --json', directory, env);
 	const [, text = ''] = await run.says(/^(\{.*"url".*\})$/m);
 	const { url } = JSON.parse(text);
 	assert.equal((await fetch(`${url}/health/ready`)).status, 200);

@@ -144,7 +144,7 @@ test('a further condition beside the id does not hide that a job revives a cance
 
 test('in some runs a user never joins, so a job that assumes a membership fails', async () => {
 	let seed = 0;
-	for (let hasNewcomer = false; !hasNewcomer; ) {
+	for (let hasNewcomer = false; !hasNewcomer;) {
 		assert.ok(++seed <= 8, 'all users have joined in all runs');
 		const calls: Calls = async (world) => {
 			await world.runWorkload();

@@ -120,7 +120,7 @@ export const checks: Readonly<Record<string, (shop: Shop) => Promise<void>>> = {
 
 export async function ordersOf(customers: Customers, customer: Customer): Promise<Order[]> {
 	const orders: Order[] = [];
-	for (let next: { cursor?: string } | undefined = {}; next !== undefined; ) {
+	for (let next: { cursor?: string } | undefined = {}; next !== undefined;) {
 		const page: { limit: number } = { limit: 100, ...next };
 		const { items, nextCursor } = await customers.rest('check', Orders, customer, (one) =>
 			one.list(page),

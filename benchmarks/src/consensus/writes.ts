@@ -8,7 +8,7 @@ export const names = ['a', 'b', 'c'];
 export async function firstSuccess<T>(attempt: () => Promise<T>): Promise<T> {
 	const first = Promise.withResolvers<[T]>();
 	let cause: unknown;
-	for (const late = AbortSignal.timeout(60_000); !late.aborted; ) {
+	for (const late = AbortSignal.timeout(60_000); !late.aborted;) {
 		attempt().then(
 			(result) => first.resolve([result]),
 			(error) => {

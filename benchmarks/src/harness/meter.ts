@@ -53,7 +53,7 @@ export class Meter {
 
 	/** Runs at least this many operations, because the compiler optimises by count and not by time. */
 	async warmUpBy(concurrency: number, operations: number): Promise<void> {
-		for (let done = 0; done < operations; ) {
+		for (let done = 0; done < operations;) {
 			done += (await this.round(concurrency, COUNTED_SLICE_MS)).operations;
 		}
 	}

@@ -101,7 +101,7 @@ function parse(text: string): HttpResponse | undefined {
 /** Decodes a chunked body (RFC 9112, section 7.1); `undefined` if it is incomplete. */
 function unchunked(text: string): string | undefined {
 	let whole = '';
-	for (let at = 0; ; ) {
+	for (let at = 0; ;) {
 		const lineEnd = text.indexOf('\r\n', at);
 		if (lineEnd < 0) return undefined;
 		const length = Number.parseInt(text.slice(at, lineEnd), 16);

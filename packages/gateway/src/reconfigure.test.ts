@@ -56,7 +56,7 @@ test('an unchanged rate keeps its counts, and a changed one resets them', async 
 test('changes under load take over in their order, and lose no request', async () => {
 	await using gateway = await openTestGateway({ routes: [saying(0)] });
 	const ask = async (): Promise<void> => {
-		for (let last = 0; last !== 10; ) {
+		for (let last = 0; last !== 10;) {
 			const number = Number(await (await gateway.fetch('/number')).text());
 			assert.ok(number >= last, `${number} after ${last}`);
 			last = number;

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { isFlotillaError } from 'flotilla';
 import { parseStrictJson } from './strict-json.ts';
 
@@ -10,18 +10,18 @@ const parse = (text: string | Uint8Array, depthMax = 100): unknown =>
 		entries: 100_000,
 	});
 
-test('any output of JSON.stringify without the key __proto__ is parsed without a change', () => {
+test('any output of JSON.stringify without the key __proto__ is parsed without a change', async () => {
 	const texts = fc
 		.jsonValue({ stringUnit: 'grapheme' })
 		.map((value) => JSON.stringify(value))
 		.filter((text) => !text.includes('"__proto__":'));
-	fc.assert(fc.property(texts, (text) => assert.deepEqual(parse(text), JSON.parse(text))));
+	await fc.assert(fc.property(texts, (text) => assert.deepEqual(parse(text), JSON.parse(text))));
 });
 
-test('a key twice is found whatever its values are, and whatever surrounds it', () => {
+test('a key twice is found whatever its values are, and whatever surrounds it', async () => {
 	const json = fc.jsonValue().map((value) => JSON.stringify(value));
 	const twice = fc.tuple(json, json, json).map(([a, b, c]) => `[${a},{"k:":${b},"l":0,"k:":${c}}]`);
-	fc.assert(fc.property(twice, (text) => assert.throws(() => parse(text), /MALFORMED/)));
+	await fc.assert(fc.property(twice, (text) => assert.throws(() => parse(text), /MALFORMED/)));
 });
 
 test('equal keys in different objects are no duplicates', () => {

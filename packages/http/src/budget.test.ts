@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { Budget, type Claim, type Client, type Holder } from './budget.ts';
 
 const yielding: Holder = { revoke: () => {} };
@@ -102,7 +102,7 @@ test('a client keeps its account while thousands of others come and go', () => {
 	assert.equal(budget.take({ address: 'a' }, 1), undefined);
 });
 
-test('whatever clients do, the claims never exceed the budget, and all of it comes back', () => {
+test('whatever clients do, the claims never exceed the budget, and all of it comes back', async () => {
 	const name = fc.constantFrom('a', 'b', 'c');
 	const optional = fc.option(name, { nil: undefined });
 	const step = fc.record({
@@ -112,7 +112,7 @@ test('whatever clients do, the claims never exceed the budget, and all of it com
 		index: fc.nat(),
 	});
 	const steps = fc.array(step, { maxLength: 60, size: 'max' });
-	fc.assert(
+	await fc.assert(
 		fc.property(steps, fc.boolean(), (all, displacesOldest) => {
 			const budget = new Budget(100, { displacesOldest });
 			const held = new Map<Claim, number>();

@@ -45,7 +45,7 @@ async function checkedTotals() {
 
 /** No read may fail or go back, however often the tables change beneath it. */
 async function read(): Promise<void> {
-	for (let most = 0; isWriting(); ) {
+	for (let most = 0; isWriting();) {
 		const events = (await checkedTotals()).reduce((sum, row) => sum + row.events, 0);
 		assert.ok(events >= most, `the projection went back from ${most} to ${events} events`);
 		most = events;

@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { openConsole } from '@flotilla/console';
 import { Console } from '@flotilla/console/contract';
 import { openCollector } from '@flotilla/opentelemetry/collector';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { httpClient } from 'flotilla/client';
 import { TraceContext } from 'flotilla/gateway';
 import { Agent, request } from 'undici';
@@ -71,7 +71,7 @@ test('the console and the commands show whatever the collector accepts over OTLP
 	const seen = new Set<string>();
 	let accepted = 0;
 	const requests = fc.array(fc.tuple(otlpRequest, fc.boolean()), { minLength: 6, maxLength: 6 });
-	const property = fc.asyncProperty(requests, async (all) => {
+	const property = fc.property(requests, async (all) => {
 		for (const [{ signal, json }, isJson] of all) {
 			const body = isJson ? json : encode(signal, decodeJson(signal, Buffer.from(json)));
 			const status = await observed.send(signal, body);
@@ -95,7 +95,7 @@ test('the console shows whatever an app records in its own process', async () =>
 	await using observed = await openObserved();
 	const records = fc.array(fc.record({ name: text, fields, number }), { minLength: 8 });
 	const seen = new Set<string>();
-	const property = fc.asyncProperty(records, async (all) => {
+	const property = fc.property(records, async (all) => {
 		// Closing exports everything.
 		await using fleet = await runStock(observed.path, observed.collector.feature);
 		const { telemetry, host } = fleet;

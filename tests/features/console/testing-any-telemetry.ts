@@ -1,6 +1,6 @@
 // Generates telemetry from the values that most often break JSON, SQLite or a schema.
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { limits } from '../../../packages/opentelemetry/src/limits.ts';
 
 /** A string that a limit cuts in the middle of a surrogate pair. */

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { proxy, route } from '@flotilla/gateway';
 import { externalApi } from '@flotilla/gateway/external';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
 	app,
 	type CommandDefinition,
@@ -150,7 +150,7 @@ test('a request with any union is rejected, or arrives whole and returns whole',
 			.map((shape) => z.object({ ...shape }));
 	const unionOf = (field: fc.Arbitrary<z.ZodType>) =>
 		fc.array(objectOf(field), { minLength: 2, maxLength: 3 }).map((options) => z.union(options));
-	const unions = fc.sample(
+	const unions = await fc.sample(
 		unionOf(fc.oneof({ arbitrary: leaf, weight: 4 }, { arbitrary: unionOf(leaf), weight: 1 })),
 		{ seed: 1, numRuns: 60 },
 	);
@@ -168,7 +168,7 @@ test('a request with any union is rejected, or arrives whole and returns whole',
 	const record = <T>(field: fc.Arbitrary<T>) =>
 		fc.dictionary(fc.constantFrom('a', 'b', 'c'), field, { minKeys: 1, noNullPrototype: true });
 	const scalar = fc.constantFrom<unknown>(1, 1, 2, 'x');
-	const values = fc.sample(record(fc.oneof(scalar, scalar, scalar, record(scalar))), {
+	const values = await fc.sample(record(fc.oneof(scalar, scalar, scalar, record(scalar))), {
 		seed: 2,
 		numRuns: 16,
 	});
@@ -361,7 +361,7 @@ test('values with brackets pass a query and a form unchanged', async () => {
 		},
 		{ requiredKeys: [] },
 	);
-	for (const value of fc.sample(values, { seed: 3, numRuns: 40 }))
+	for (const value of await fc.sample(values, { seed: 3, numRuns: 40 }))
 		assert.deepEqual(
 			(await calling.send('POST /v1/a', value)).json,
 			JSON.parse(JSON.stringify(value)),

@@ -9,7 +9,7 @@ import { text } from 'node:stream/consumers';
 import { after, describe, test } from 'node:test';
 import { promisify } from 'node:util';
 import { type ErrorFormat, proxy } from '@flotilla/gateway';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { app, contract, type HttpShape, olderVersion, service } from 'flotilla';
 import { httpClient } from 'flotilla/client';
 import { z } from 'zod';
@@ -344,7 +344,7 @@ describe('clients', () => {
 			{ requiredKeys: ['book_id', 'book'], noNullPrototype: true },
 		);
 		let arrived = 0;
-		const property = fc.asyncProperty(inputs, (input) =>
+		const property = fc.property(inputs, (input) =>
 			client.change(input).then(
 				(echo) => {
 					arrived++;

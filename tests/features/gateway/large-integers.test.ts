@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 import { externalApi } from '@flotilla/gateway/external';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { app, contract, service } from 'flotilla';
 import { z } from 'zod';
 import { readInput } from '../../../packages/cli/src/call/call.ts';
@@ -104,7 +104,10 @@ for (const [name, way] of Object.entries(ways)) {
 	test(`${name} carries the largest safe integer, and rounds no larger one`, async () => {
 		assert.match((await way('9007199254740991')).text, /9007199254740991/);
 		assert.match((await way('0.1000000000000000055')).text, /0\.1\b/);
-		for (const integer of [2n ** 53n + 1n, ...fc.sample(rounded, { seed: 1, numRuns: 6 })]) {
+		for (const integer of [
+			2n ** 53n + 1n,
+			...(await fc.sample(rounded, { seed: 1, numRuns: 6 })),
+		]) {
 			for (const number of integer < 2n ** 64n
 				? [`${integer}`, `${integer}.0`, `${integer}e0`]
 				: [`${integer}`]) {

@@ -10,7 +10,7 @@ import {
 	type sendUnaryData,
 	status,
 } from '@grpc/grpc-js';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { app, contract } from 'flotilla';
 import { compareLocks, lockContracts } from 'flotilla/gateway';
 import { double } from 'flotilla/testing';
@@ -107,7 +107,7 @@ test('any message comes back as a direct call returns it', async () => {
 	);
 	using direct = grpcClient(definition, server.url);
 	await fc.assert(
-		fc.asyncProperty(tree, async (message) =>
+		fc.property(tree, async (message) =>
 			assert.deepEqual(await client.call('Echo', message), await direct.call('Echo', message)),
 		),
 	);

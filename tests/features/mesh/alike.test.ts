@@ -6,7 +6,7 @@ import {
 	AuthorizationPolicy,
 	PeerAuthentication,
 } from '@kubernetes-models/istio/security.istio.io/v1';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Operation } from 'flotilla/gateway';
 import { contracts, Products, policy, TestMesh } from './testing-mesh.ts';
 import { allows } from './testing-other-meshes.ts';
@@ -41,8 +41,8 @@ const policies = fc
 	.tuple(fc.array(rules, { maxLength: 5 }), fc.integer({ min: 0, max: 5 }))
 	.map(([allow, lot]): MeshPolicy => structuredClone({ ...policy, allow, enforce: lot !== 3 }));
 
-test('each export decides as the library does, and by service on the transport', () => {
-	fc.assert(
+test('each export decides as the library does, and by service on the transport', async () => {
+	await fc.assert(
 		fc.property(policies, fc.constantFrom('istio', 'linkerd', 'consul'), (given, to) => {
 			const { resources, notes } = exportMesh(given, { to, contracts, namespace: 'shop' });
 			assert.match(notes.join(), /sees only bytes/);
@@ -58,8 +58,8 @@ test('each export decides as the library does, and by service on the transport',
 	);
 });
 
-test('the export for Istio matches its published schemas', () => {
-	fc.assert(
+test('the export for Istio matches its published schemas', async () => {
+	await fc.assert(
 		fc.property(policies, (given) => {
 			for (const resource of exportMesh(given, { to: 'istio', contracts, namespace: 'shop' })
 				.resources) {
@@ -97,7 +97,7 @@ test('the transport and the gRPC server decide as `decide` does', async () => {
 		);
 	}
 	await fc.assert(
-		fc.asyncProperty(policies, async (given) => {
+		fc.property(policies, async (given) => {
 			await mesh.change(given);
 			for (const { from, operation, path } of cases) {
 				const overTransport = await fleet

@@ -287,7 +287,7 @@ const shared: Checks = {
 export async function damageIn(fleet: Fleet, service = 'office'): Promise<readonly string[]> {
 	const aggregates = adminClient(AggregatesAdmin, fleet);
 	const findings: string[] = [];
-	for (let from: Parameters<typeof aggregates.verify>[0]['from']; !from?.isDone; ) {
+	for (let from: Parameters<typeof aggregates.verify>[0]['from']; !from?.isDone;) {
 		const { items } = await aggregates.verify({ from }, { service });
 		const { service: _, ...step } = items[0] ?? assert.fail(`'${service}' has no aggregates.`);
 		from = step;

@@ -135,7 +135,7 @@ export const warehouse: Simulation = simulation(
 			const products = world.client(Products, { principal });
 			for (let count = 0; count < 10; count++) {
 				await world.sleep(world.random.next() * 3_000);
-				for (let corrected = false; !corrected; ) {
+				for (let corrected = false; !corrected;) {
 					const { onHand, version } = await versions.run(
 						clerk,
 						{ kind: 'read' },

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { CausalOperation } from './causal-history.ts';
 import { CAUSAL_CONSISTENCIES, type CausalConsistency, checkCausal } from './check-causal.ts';
 import { isCausal, type SmallOperation } from './testing-brute-force.ts';
@@ -163,21 +163,21 @@ describe('against brute force', () => {
 	const histories = fc.oneof({ weight: 9, arbitrary: arbitraryOperations }, nearTheBorder);
 
 	for (const consistency of CAUSAL_CONSISTENCIES) {
-		test(`${consistency}: the same verdict for every small history`, () => {
+		test(`${consistency}: the same verdict for every small history`, async () => {
 			const seen = { ok: 0, violation: 0, unknown: 0 };
 			const property = fc.property(histories, (operations) => {
 				const verdict = verdictOf(operations, consistency);
 				seen[verdict]++;
 				assert.equal(verdict, isCausal(operations, consistency) ? 'ok' : 'violation');
 			});
-			fc.assert(property, { numRuns: 3_000, seed: 1 });
+			await fc.assert(property, { numRuns: 3_000, seed: 1 });
 			assert.ok(seen.ok > 500 && seen.violation > 500, JSON.stringify(seen));
 		});
 	}
 
-	test('the same cases distinguish all three models', () => {
+	test('the same cases distinguish all three models', async () => {
 		const classes = new Set<string>();
-		for (const operations of fc.sample(histories, { numRuns: 3_000, seed: 1 })) {
+		for (const operations of await fc.sample(histories, { numRuns: 3_000, seed: 1 })) {
 			const allowed = CAUSAL_CONSISTENCIES.filter((one) => verdictOf(operations, one) === 'ok');
 			classes.add(allowed.join(' '));
 		}

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Operation } from '../history/operation.ts';
 import { isLinearizable } from '../linearizability/testing-brute-force.ts';
 import { rejected } from '../models/model.ts';
@@ -66,7 +66,7 @@ const presence = {
 };
 
 for (const isEventual of [false, true]) {
-	test(`a set, eventual: ${isEventual}, agrees with trying all orders for each element`, () => {
+	test(`a set, eventual: ${isEventual}, agrees with trying all orders for each element`, async () => {
 		const seen = { ok: 0, violation: 0, unknown: 0 };
 		const draft = fc.record({
 			isRead: fc.boolean(),
@@ -108,12 +108,12 @@ for (const isEventual of [false, true]) {
 			if (reads.length === 0) assert.equal(verdict, 'unknown');
 			else assert.equal(verdict, expected ? 'ok' : 'violation');
 		});
-		fc.assert(property, { numRuns: 2_000, seed: 1 });
+		await fc.assert(property, { numRuns: 2_000, seed: 1 });
 		assert.ok(seen.ok > 200 && seen.violation > 200, JSON.stringify(seen));
 	});
 }
 
-test('a counter shows a sum that some choice of what is open gives, and no other', () => {
+test('a counter shows a sum that some choice of what is open gives, and no other', async () => {
 	const arbitraryAdd = fc.record({
 		delta: fc.integer({ min: -4, max: 4 }),
 		calledAt: fc.nat({ max: 20 }),
@@ -173,7 +173,7 @@ test('a counter shows a sum that some choice of what is open gives, and no other
 			assert.equal(verdict, reads.every(isPossible) ? 'ok' : 'violation');
 		},
 	);
-	fc.assert(property, { numRuns: 2_000, seed: 1 });
+	await fc.assert(property, { numRuns: 2_000, seed: 1 });
 	assert.ok(seen.ok > 200 && seen.violation > 200, JSON.stringify(seen));
 });
 
@@ -253,7 +253,7 @@ test('receivers that share the messages have an order each', () => {
 	assert.equal(check(['r', 'a1'], ['s', 'a1'], ['r', 'a2'], ['r', 'a3']), 'repeated');
 });
 
-test('a queue agrees with looking at all pairs of what was received', () => {
+test('a queue agrees with looking at all pairs of what was received', async () => {
 	const all = ['a1', 'a2', 'a3', 'b1', 'b2', 'z9'];
 	const sent = all
 		.slice(0, 5)
@@ -287,7 +287,7 @@ test('a queue agrees with looking at all pairs of what was received', () => {
 			assert.equal(verdict, expected ? 'ok' : 'violation');
 		},
 	);
-	fc.assert(property, { numRuns: 1_000, seed: 1 });
+	await fc.assert(property, { numRuns: 1_000, seed: 1 });
 	assert.ok(seen.ok > 100 && seen.violation > 100, JSON.stringify(seen));
 });
 

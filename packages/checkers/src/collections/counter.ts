@@ -7,8 +7,7 @@ import { violation } from '../violation.ts';
 
 /** An operation on a counter. */
 export type CounterInput =
-	| { readonly kind: 'add'; readonly delta: number }
-	| { readonly kind: 'read' };
+	{ readonly kind: 'add'; readonly delta: number } | { readonly kind: 'read' };
 
 /** The sum that a read returned; null for an addition. */
 export type CounterOutput = number | null;

@@ -9,8 +9,7 @@ export type SetElement = string | number;
 
 /** An operation on a set that only grows. */
 export type SetInput =
-	| { readonly kind: 'add'; readonly element: SetElement }
-	| { readonly kind: 'read' };
+	{ readonly kind: 'add'; readonly element: SetElement } | { readonly kind: 'read' };
 
 /** The elements that a read returned; null for an addition. */
 export type SetOutput = readonly SetElement[] | null;

@@ -40,7 +40,7 @@ export function readEdn(text: string, firstLine = 1): readonly EdnForm[] {
 	const outermost: Collection = { opening: '', line: firstLine, items: [], discards: 0 };
 	const open = [outermost];
 	let line = firstLine;
-	for (TOKEN.lastIndex = 0; ; ) {
+	for (TOKEN.lastIndex = 0; ;) {
 		const [, space = '', token = ''] = TOKEN.exec(text) ?? [];
 		line += newlinesIn(space);
 		const inner = open.at(-1) ?? outermost;

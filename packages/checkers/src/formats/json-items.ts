@@ -1,12 +1,7 @@
 import { HistoryError } from '../history/history-error.ts';
 
 export type JsonValue =
-	| null
-	| boolean
-	| number
-	| string
-	| readonly JsonValue[]
-	| { readonly [name: string]: JsonValue };
+	null | boolean | number | string | readonly JsonValue[] | { readonly [name: string]: JsonValue };
 
 export type JsonObject = Readonly<Record<string, unknown>>;
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Operation } from '../history/operation.ts';
 import { casRegister } from '../models/cas-register.ts';
 import { keyValue } from '../models/key-value.ts';
@@ -45,10 +45,10 @@ const verdictOf = (history: readonly RegisterOperation[]) =>
 
 describe('against brute force', () => {
 	for (const subject of subjects) {
-		test(`${subject.name}: the same verdict for every small history`, () => {
+		test(`${subject.name}: the same verdict for every small history`, async () => {
 			const seen = { ok: 0, violation: 0, unknown: 0 };
 			const histories = doubtfulHistories(subject, SMALL);
-			fc.assert(
+			await fc.assert(
 				fc.property(histories, (history) => {
 					const { verdict } = checkLinearizable(subject.model, history);
 					seen[verdict]++;
@@ -60,9 +60,9 @@ describe('against brute force', () => {
 			assert.ok(seen.ok > 200 && seen.violation > 200, JSON.stringify(seen));
 		});
 
-		test(`${subject.name}: the model's own results are linearizable`, () => {
+		test(`${subject.name}: the model's own results are linearizable`, async () => {
 			const histories = correctHistories(subject, SMALL);
-			fc.assert(
+			await fc.assert(
 				fc.property(histories, (history) => {
 					assert.equal(checkLinearizable(subject.model, history).verdict, 'ok');
 				}),
@@ -70,9 +70,9 @@ describe('against brute force', () => {
 			);
 		});
 
-		test(`${subject.name}: the same for long ones, all but a few of which are decided`, () => {
+		test(`${subject.name}: the same for long ones, all but a few of which are decided`, async () => {
 			let undecided = 0;
-			for (const history of fc.sample(correctHistories(subject, LARGE), {
+			for (const history of await fc.sample(correctHistories(subject, LARGE), {
 				seed: 3,
 				numRuns: 100,
 			})) {
@@ -85,10 +85,10 @@ describe('against brute force', () => {
 			assert.ok(undecided <= (subject.name === 'queue' ? 5 : 0), String(undecided));
 		});
 
-		test(`${subject.name}: what it says changes nothing, changes no state`, () => {
+		test(`${subject.name}: what it says changes nothing, changes no state`, async () => {
 			const { model, inputs, outputsOf } = subject;
 			let checked = 0;
-			for (const history of fc.sample(correctHistories(subject, SMALL), {
+			for (const history of await fc.sample(correctHistories(subject, SMALL), {
 				seed: 6,
 				numRuns: 100,
 			})) {
@@ -109,9 +109,9 @@ describe('against brute force', () => {
 			assert.ok(checked > 100, String(checked));
 		});
 
-		test(`${subject.name}: an explanation holds the shortest beginning that is refuted`, () => {
+		test(`${subject.name}: an explanation holds the shortest beginning that is refuted`, async () => {
 			let violations = 0;
-			fc.assert(
+			await fc.assert(
 				fc.property(doubtfulHistories(subject, SMALL), (history) => {
 					const result = checkLinearizable(subject.model, history);
 					if (result.verdict !== 'violation') return;
@@ -136,11 +136,11 @@ describe('against brute force', () => {
 		});
 	}
 
-	test('an order that is found for a long history with lies is one', () => {
+	test('an order that is found for a long history with lies is one', async () => {
 		let found = 0;
 		// A single search does not partition the history.
 		for (const subject of subjects.filter(({ model }) => !model.partitionOf)) {
-			for (const history of fc.sample(doubtfulHistories(subject, LARGE), {
+			for (const history of await fc.sample(doubtfulHistories(subject, LARGE), {
 				seed: 4,
 				numRuns: 60,
 			})) {

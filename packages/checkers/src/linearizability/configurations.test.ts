@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { Configurations } from './configurations.ts';
 
 /** Words for operations of unknown outcome; the others follow. */
@@ -9,13 +9,13 @@ const WORDS = 4;
 
 const word = fc.constantFrom(0, 1, 2, 3, 0x80000000, 0xffffffff);
 
-test('a configuration is new unless one like it had no more of unknown outcome', () => {
+test('a configuration is new unless one like it had no more of unknown outcome', async () => {
 	const configuration = fc.record({
 		event: fc.nat({ max: 1 }),
 		state: fc.nat({ max: 1 }),
 		done: fc.array(word, { minLength: WORDS, maxLength: WORDS }),
 	});
-	fc.assert(
+	await fc.assert(
 		fc.property(fc.array(configuration, { maxLength: 300, size: 'max' }), (all) => {
 			const configurations = new Configurations(UNKNOWN_WORDS, WORDS);
 			const known: typeof all = [];

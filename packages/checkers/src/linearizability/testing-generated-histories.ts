@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Operation } from '../history/operation.ts';
 import { casRegister } from '../models/cas-register.ts';
 import { type EtcdInput, type EtcdOutput, etcd } from '../models/etcd.ts';

@@ -5,8 +5,7 @@ import { showCall, showValue } from './showing.ts';
 
 /** An operation on a queue. */
 export type QueueInput =
-	| { readonly kind: 'enqueue'; readonly value: Value }
-	| { readonly kind: 'dequeue' };
+	{ readonly kind: 'enqueue'; readonly value: Value } | { readonly kind: 'dequeue' };
 
 /** The dequeued value, or `null` if the queue was empty; `null` for an enqueue. */
 export type QueueOutput = Value;

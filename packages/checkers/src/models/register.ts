@@ -3,8 +3,7 @@ import type { Model, Value } from './model.ts';
 
 /** An operation on a register. */
 export type RegisterInput =
-	| { readonly kind: 'read' }
-	| { readonly kind: 'write'; readonly value: Value };
+	{ readonly kind: 'read' } | { readonly kind: 'write'; readonly value: Value };
 
 /** The value that a read returned; null for a write. */
 export type RegisterOutput = Value;

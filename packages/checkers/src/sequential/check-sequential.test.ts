@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Operation } from '../history/operation.ts';
 import { doubtfulHistories, subjects } from '../linearizability/testing-generated-histories.ts';
 import { keyValue } from '../models/key-value.ts';
@@ -14,7 +14,7 @@ const at = (process: number, calledAt: number) =>
 
 describe('against brute force', () => {
 	for (const subject of subjects) {
-		test(`${subject.name}: the same verdict for every small history`, () => {
+		test(`${subject.name}: the same verdict for every small history`, async () => {
 			const seen = { ok: 0, violation: 0, unknown: 0 };
 			const histories = doubtfulHistories(subject, { operations: 7, processes: 3 });
 			const property = fc.property(histories, (history) => {
@@ -22,7 +22,7 @@ describe('against brute force', () => {
 				seen[verdict]++;
 				assert.equal(verdict, subject.isSequential(history) ? 'ok' : 'violation');
 			});
-			fc.assert(property, { numRuns: 1_000, seed: 1 });
+			await fc.assert(property, { numRuns: 1_000, seed: 1 });
 			assert.ok(seen.ok > 100 && seen.violation > 100, JSON.stringify(seen));
 		});
 	}

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { checkSessions, type SessionGuarantee, type VersionedOperation } from './check-sessions.ts';
 
 const guarantees: readonly SessionGuarantee[] = [
@@ -52,7 +52,7 @@ test('sessions do not bind each other', () => {
 	}
 });
 
-test('each guarantee is what all pairs of a session say', () => {
+test('each guarantee is what all pairs of a session say', async () => {
 	const kinds: Record<SessionGuarantee, readonly [string, string]> = {
 		'read-your-writes': ['write', 'read'],
 		'monotonic-reads': ['read', 'read'],
@@ -80,7 +80,7 @@ test('each guarantee is what all pairs of a session say', () => {
 			seen[verdict]++;
 			assert.equal(verdict, isBroken ? 'violation' : 'ok');
 		});
-		fc.assert(property, { numRuns: 500, seed: 1 });
+		await fc.assert(property, { numRuns: 500, seed: 1 });
 		assert.ok(seen.ok > 50 && seen.violation > 50, JSON.stringify(seen));
 	}
 });

@@ -13,10 +13,7 @@ export interface VersionedOperation {
 
 /** The four guarantees of Terry et al., "Session Guarantees for Weakly Consistent Replicated Data" (1994). */
 export type SessionGuarantee =
-	| 'read-your-writes'
-	| 'monotonic-reads'
-	| 'monotonic-writes'
-	| 'writes-follow-reads';
+	'read-your-writes' | 'monotonic-reads' | 'monotonic-writes' | 'writes-follow-reads';
 
 /** All session guarantees (Terry et al. 1994). */
 export const SESSION_GUARANTEES: readonly SessionGuarantee[] = [

@@ -10,8 +10,7 @@ export type Element = string | number;
  * the input. In the output, an empty list is `[]` or `null`.
  */
 export type ListAppendStep =
-	| readonly ['append', Key, Element]
-	| readonly ['r', Key, readonly Element[] | null];
+	readonly ['append', Key, Element] | readonly ['r', Key, readonly Element[] | null];
 
 /** The steps in their order. */
 export type ListAppendTransaction = readonly ListAppendStep[];

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { CausalOperation } from '../causal/causal-history.ts';
 import { checkCausal } from '../causal/check-causal.ts';
 import type { Operation } from '../history/operation.ts';
@@ -74,7 +74,7 @@ function asSessions(history: readonly CausalOperation[]): (readonly ReadWriteSte
 	);
 }
 
-test('one order for all, by the search for orders and by the axioms of transactions', () => {
+test('one order for all, by the search for orders and by the axioms of transactions', async () => {
 	const seen = { ok: 0, violation: 0, unknown: 0 };
 	const property = fc.property(fc.oneof(steps(0), steps(1), steps(3)), (plan) => {
 		const history = play(plan);
@@ -84,11 +84,11 @@ test('one order for all, by the search for orders and by the axioms of transacti
 		const byAxioms = checkIsolation(sessions, 'serializable', { initial: 'nothing' });
 		assert.equal(byAxioms.verdict, verdict);
 	});
-	fc.assert(property, { numRuns: 400, seed: 1 });
+	await fc.assert(property, { numRuns: 400, seed: 1 });
 	assert.ok(seen.ok > 50 && seen.violation > 50 && seen.unknown === 0, JSON.stringify(seen));
 });
 
-test('causal convergence, by patterns and by the axioms of transactions', () => {
+test('causal convergence, by patterns and by the axioms of transactions', async () => {
 	const seen = { ok: 0, violation: 0, unknown: 0 };
 	const property = fc.property(fc.oneof(steps(1), steps(3)), (plan) => {
 		const history = play(plan);
@@ -97,11 +97,11 @@ test('causal convergence, by patterns and by the axioms of transactions', () => 
 		const byAxioms = checkIsolation(asSessions(history), 'causal', { initial: 'nothing' });
 		assert.equal(byAxioms.verdict, verdict);
 	});
-	fc.assert(property, { numRuns: 600, seed: 2 });
+	await fc.assert(property, { numRuns: 600, seed: 2 });
 	assert.ok(seen.ok > 50 && seen.violation > 50, JSON.stringify(seen));
 });
 
-test('what is linearizable is sequential, and what is sequential is causal in every form', () => {
+test('what is linearizable is sequential, and what is sequential is causal in every form', async () => {
 	const counts = { linearizable: 0, sequential: 0, causal: 0, none: 0 };
 	const property = fc.property(fc.oneof(steps(0), steps(1), steps(3)), (plan) => {
 		const history = play(plan);
@@ -119,7 +119,7 @@ test('what is linearizable is sequential, and what is sequential is causal in ev
 		else if (isCausal) counts.causal++;
 		else counts.none++;
 	});
-	fc.assert(property, { numRuns: 500, seed: 3 });
+	await fc.assert(property, { numRuns: 500, seed: 3 });
 	assert.ok(
 		Object.values(counts).every((count) => count > 10),
 		JSON.stringify(counts),

@@ -38,7 +38,7 @@ export const faults: Readonly<Record<FaultName, Fault>> = {
 	delay: renewed(DelayAdmin),
 	slow: async ([first], forMs) => {
 		await using _ = finallyRun('kill', '-CONT', `${first.processId}`);
-		for (const endMs = performance.now() + forMs; performance.now() < endMs; ) {
+		for (const endMs = performance.now() + forMs; performance.now() < endMs;) {
 			await stop(first, SLOW_STOPS_MS);
 			await setTimeout(SLOW_RUNS_MS);
 		}
@@ -67,7 +67,7 @@ function renewed(contract: typeof CutAdmin): Fault {
 		// Unlike `adminClient`, this fails if the process was not started by `flotilla up`.
 		const set = (active: boolean) =>
 			connectToPorts(ports).admin(`${contract.name}/set`, { input: { active, sparedPort } });
-		for (const endMs = performance.now() + forMs; performance.now() < endMs && !signal?.aborted; ) {
+		for (const endMs = performance.now() + forMs; performance.now() < endMs && !signal?.aborted;) {
 			await set(true);
 			await setTimeout(Math.max(0, Math.min(FAULT_TTL_MS / 4, endMs - performance.now())));
 		}

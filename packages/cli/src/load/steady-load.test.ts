@@ -31,7 +31,7 @@ test('a load that was late itself catches up, and counts the delay', async () =>
 		send: async () => {
 			sent++;
 			// The first request blocks this process for 200 ms.
-			for (const endMs = performance.now() + 200; sent === 1 && performance.now() < endMs; );
+			for (const endMs = performance.now() + 200; sent === 1 && performance.now() < endMs;);
 			if (sent === 21) over.abort();
 			return undefined;
 		},

@@ -78,7 +78,7 @@ async function replaceThrough(
 	remote: Remote,
 	change: Parameters<Remote['replace']>[0],
 ): Promise<void> {
-	for (const endMs = performance.now() + REPLACE_MS; performance.now() < endMs; ) {
+	for (const endMs = performance.now() + REPLACE_MS; performance.now() < endMs;) {
 		const [{ waitsFor }] = found(await remote.replace(change), NOT_REPLICATED);
 		if (waitsFor === undefined) return;
 		waits(waitsFor);

@@ -36,7 +36,7 @@ export async function* follow(
 	});
 	const consumer = manager.jetstream().consumers.getConsumerFromInfo(info);
 	try {
-		for (let received = 0; ; ) {
+		for (let received = 0; ;) {
 			const messages = await nextMessages(consumer, count);
 			received += messages.length;
 			const idle = messages.length === 0 ? (await consumer.info()).delivered : undefined;

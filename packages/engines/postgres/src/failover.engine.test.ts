@@ -115,7 +115,7 @@ async function replicateSynchronously({ url }: TestServer): Promise<void> {
 	const admin = connect(url, { max: 1 });
 	await admin`alter system set synchronous_standby_names = '*'`;
 	await admin`select pg_reload_conf()`;
-	for (let isSynchronous = false; !isSynchronous; ) {
+	for (let isSynchronous = false; !isSynchronous;) {
 		const rows = await admin`select 1 from pg_stat_replication where sync_state = 'sync'`;
 		isSynchronous = rows.length > 0;
 	}

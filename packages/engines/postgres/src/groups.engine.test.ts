@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { test } from 'node:test';
 import { setTimeout } from 'node:timers/promises';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { sql } from 'flotilla';
 import { type Database, defaultLimits, type SqlSession, type SqlStatement } from 'flotilla/engine';
 import connect from 'postgres';
@@ -89,7 +89,7 @@ test('functions that share commits behave as if each ran alone, in some order', 
 		minLength: 20,
 		maxLength: 40,
 	});
-	const property = fc.asyncProperty(scripts, async (all) => {
+	const property = fc.property(scripts, async (all) => {
 		await using opened = new AsyncDisposableStack();
 		const { database, rows } = await open(opened, "insert into notes values ('taken', null)");
 		const run = (id: string, script: Script) =>

@@ -3,7 +3,7 @@ import { mkdtempDisposable } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { app, contract, json, type Migration, service, sql } from 'flotilla';
 import type { DatabaseDeclaration, Databases, SqlStatement } from 'flotilla/engine';
 import { migrateApp, openAppDatabases } from 'flotilla/run';
@@ -77,7 +77,7 @@ async function assertSameAsSqlite(words: ReturnType<typeof wordsOf>, databases: 
 	await using onServer = await open(words, databases);
 	const rows = fc.array(word, { minLength: 20, maxLength: 20 });
 	await fc.assert(
-		fc.asyncProperty(rows, word, word, async (texts, one, other) => {
+		fc.property(rows, word, word, async (texts, one, other) => {
 			const inserts = texts.map(
 				(text, id) =>
 					sql`insert into words values (${id}, ${text}, ${json({ title: text })}, ${text}, ${text})`,

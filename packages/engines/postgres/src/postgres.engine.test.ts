@@ -108,7 +108,7 @@ function ownScenarios(url: string): void {
 		const ended = await admin`select pid, pg_terminate_backend(pid) from pg_stat_activity
 			where application_name = ${`flotilla ${database.name}`}`;
 		const pids = ended.map(({ pid }) => Number(pid));
-		for (let left = 1; left > 0; ) {
+		for (let left = 1; left > 0;) {
 			({ length: left } = await admin`select 1 from pg_stat_activity where pid = any(${pids})`);
 		}
 		await new Promise((resolve) => setTimeout(resolve, 50));

@@ -4,7 +4,7 @@ import { mkdtempDisposable } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { app, contract, json, type ParameterValue, type Reader, service, sql } from 'flotilla';
 import { run } from 'flotilla/run';
 import connect from 'postgres';
@@ -93,7 +93,7 @@ describe('values between PostgreSQL and a handler', { skip }, () => {
 
 	test('a decimal arrives as its exact text, and as a number only if that keeps all digits', () =>
 		fc.assert(
-			fc.asyncProperty(decimals, async (text) => {
+			fc.property(decimals, async (text) => {
 				assert.equal(await echo(text, 'numeric', z.string()), text);
 				const number = Number(text);
 				const { same } = await read(
@@ -115,7 +115,7 @@ describe('values between PostgreSQL and a handler', { skip }, () => {
 
 	test('every finite number returns from double precision and JSON as it was sent', () =>
 		fc.assert(
-			fc.asyncProperty(fc.double({ noNaN: true, noDefaultInfinity: true }), async (number) => {
+			fc.property(fc.double({ noNaN: true, noDefaultInfinity: true }), async (number) => {
 				assert.equal(await echo(number, 'float8', z.number()), number);
 				assert.equal(await echo(json(number), 'jsonb', z.number()), number + 0);
 			}),
@@ -126,7 +126,7 @@ describe('values between PostgreSQL and a handler', { skip }, () => {
 		const short = fc.integer({ min: -999_999, max: 999_999 }).map((whole) => whole / 1_000);
 		const singles = fc.float({ noNaN: true, noDefaultInfinity: true });
 		return fc.assert(
-			fc.asyncProperty(
+			fc.property(
 				short,
 				fc.double({ min: -1e9, max: 1e9, noNaN: true }),
 				singles,
@@ -146,8 +146,8 @@ describe('values between PostgreSQL and a handler', { skip }, () => {
 	test('real takes every value that the server prints, also at a tie or a power of two', async () => {
 		const short = fc.tuple(fc.integer({ min: 1, max: 2 ** 24 }), fc.integer({ min: -8, max: 12 }));
 		const singles = [
-			...fc.sample(short, 6_000).map(([whole, power]) => whole * 2 ** power),
-			...fc.sample(fc.float({ noNaN: true, noDefaultInfinity: true }), 3_000),
+			...(await fc.sample(short, { numRuns: 6_000 })).map(([whole, power]) => whole * 2 ** power),
+			...(await fc.sample(fc.float({ noNaN: true, noDefaultInfinity: true }), { numRuns: 3_000 })),
 			...Array.from({ length: 277 }, (_, index) => 2 ** (index - 149)),
 			...[1024.03125, 3e10, 7.038530691851209e-26, 7.038531308148791e-26],
 		];
@@ -195,7 +195,7 @@ describe('values between PostgreSQL and a handler', { skip }, () => {
 			(day): [Date, bigint] => [new Date(day), 0n],
 		);
 		return fc.assert(
-			fc.asyncProperty(dates, fc.bigInt(-(2n ** 63n), 2n ** 63n - 1n), async (date, big) => {
+			fc.property(dates, fc.bigInt(-(2n ** 63n), 2n ** 63n - 1n), async (date, big) => {
 				for (const type of ['timestamptz', 'timestamp']) {
 					assert.deepEqual(await echo(date, type, z.date()), date);
 					const text = (await echo(date, type, z.string())) as string;
@@ -231,7 +231,7 @@ describe('values between PostgreSQL and a handler', { skip }, () => {
 			fc.constantFrom('NULL', '', '{}', '"', '\\', ' a,b ', null),
 		);
 		await fc.assert(
-			fc.asyncProperty(fc.array(texts), async (list) => {
+			fc.property(fc.array(texts), async (list) => {
 				const List = z.array(z.string().nullable());
 				assert.deepEqual(await echo(list, 'text[]', List), list);
 				if (list.length > 0)

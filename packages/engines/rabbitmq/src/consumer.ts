@@ -91,7 +91,7 @@ export class Consumer {
 		const { connection, queue, deadLetters } = this.#parts;
 		// After a pause of this process, another one may have taken the messages that are still here.
 		if (this.#isConsuming) await this.#consumers();
-		for (let cursor = after ?? queue; ; ) {
+		for (let cursor = after ?? queue; ;) {
 			this.#acknowledge(cursor);
 			this.#throwIfFailed();
 			if (!this.#isConsuming) await this.#tryToConsume();

@@ -123,7 +123,7 @@ export async function* pages<Item>(
 	options: AdminCallOptions = {},
 ): AsyncGenerator<AdminPage<Item>> {
 	const { limit = adminLimits.pageItems } = options;
-	for (let { cursor } = options; ; ) {
+	for (let { cursor } = options; ;) {
 		const page = await query({ ...options, limit, cursor });
 		yield page;
 		if (!page.hasMore) return;

@@ -1,21 +1,21 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { decodeCursor, encodeCursor, mergePages } from './cursor.ts';
 
-test('pages over several sources yield every item once, whatever the order and the page size of each source', () => {
+test('pages over several sources yield every item once, whatever the order and the page size of each source', async () => {
 	const source = fc.record({
 		keys: fc.uniqueArray(fc.string({ unit: fc.constantFrom('a', 'B', '/', 'ä', '😀') })),
 		most: fc.integer({ min: 1, max: 4 }),
 	});
-	fc.assert(
+	await fc.assert(
 		fc.property(
 			fc.array(source, { maxLength: 4 }),
 			fc.integer({ min: 1, max: 5 }),
 			(sources, limit) => {
 				const seen: object[] = [];
 				let cursor: string | undefined;
-				for (let hasMore = true; hasMore; ) {
+				for (let hasMore = true; hasMore;) {
 					const before = decodeCursor('a/list', cursor);
 					const results = sources.map(({ keys, most }, index) => {
 						const id = String(index);

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { TraceContext } from '../context/trace-context.ts';
 import { isFlotillaError } from '../errors/flotilla-error.ts';
 import { decodeEvent, decodeSubscribe } from '../features/events/model/event-messages.ts';
@@ -104,8 +104,8 @@ function decodedOrRejected(decode: (body: Uint8Array) => unknown, body: Uint8Arr
 	}
 }
 
-test('a request arrives as it was sent', () => {
-	fc.assert(
+test('a request arrives as it was sent', async () => {
+	await fc.assert(
 		fc.property(request, (sent) => {
 			const arrived = decodeRequest(encoded(encodeRequest(sent)));
 			assert.deepEqual(comparable(arrived), comparable(sent));
@@ -159,7 +159,7 @@ test('unknown flags and options are ignored, and options cannot set the fields o
 	assert.deepEqual(decodeRequest(body), decodeRequest(callWith('')));
 });
 
-test('a damaged request is decoded or rejected, whatever bytes lie around it', () => {
+test('a damaged request is decoded or rejected, whatever bytes lie around it', async () => {
 	const changes = fc.array(fc.tuple(fc.oneof(fc.nat(39), fc.nat(400)), fc.nat(255)));
 	const outcomeAmid = (body: Uint8Array, filler: string): unknown => {
 		const around = Buffer.alloc(1_000, filler);
@@ -172,7 +172,7 @@ test('a damaged request is decoded or rejected, whatever bytes lie around it', (
 			return error.message;
 		}
 	};
-	fc.assert(
+	await fc.assert(
 		fc.property(request, changes, perhaps(fc.nat(400)), (sent, all, length) => {
 			const body = encoded(encodeRequest(sent)).subarray(0, length);
 			for (const [at, byte] of all) body[at] = byte;
@@ -182,8 +182,8 @@ test('a damaged request is decoded or rejected, whatever bytes lie around it', (
 	);
 });
 
-test('a declared error arrives as it was sent', () => {
-	fc.assert(
+test('a declared error arrives as it was sent', async () => {
+	await fc.assert(
 		fc.property(fc.string(), json, fc.boolean(), (code, data, isReplayed) => {
 			const sent = bytesOf(encodeDeclaredError(code, data, isReplayed));
 			assert.deepEqual(decodeDeclaredError(sent), { code, data, isReplayed });
@@ -191,7 +191,7 @@ test('a declared error arrives as it was sent', () => {
 	);
 });
 
-test('any body is decoded or rejected', () => {
+test('any body is decoded or rejected', async () => {
 	const names = ['to', 'from', 'tracestate', 'principal', 'scopes', 'code', 'message', 'effect'];
 	const name = fc.oneof(fc.constantFrom(...names, '__proto__', 'constructor'), fc.string());
 	const { body } = fc.letrec<{ value: unknown; body: string }>((tie) => ({
@@ -199,7 +199,7 @@ test('any body is decoded or rejected', () => {
 		body: tie('value').map((value) => (typeof value === 'string' ? value : JSON.stringify(value))),
 	}));
 	const decoders = [decodeRequest, decodeEvent, decodeSubscribe, decodeError, decodeDeclaredError];
-	fc.assert(
+	await fc.assert(
 		fc.property(body, (text) => {
 			for (const decode of decoders) decodedOrRejected(decode, bytesOf(text));
 			decodedOrRejected(decodeRequest, callWith(text, text));

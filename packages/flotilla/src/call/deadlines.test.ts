@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { Deadlines, type Expiring } from './deadlines.ts';
 import { ManualClock } from './testing-manual-clock.ts';
 
@@ -48,8 +48,8 @@ const step = fc.oneof(
 	{ weight: 1, arbitrary: fc.record({ advance: fc.constantFrom(0, 16_000, 17_000, 70_000) }) },
 );
 
-test('deadlines fire once, never early, at most 16 ms late, and not when removed', () => {
-	fc.assert(
+test('deadlines fire once, never early, at most 16 ms late, and not when removed', async () => {
+	await fc.assert(
 		fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
 			const { clock, deadlines, add } = world();
 			const entries: Entry[] = [];

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { serverEvents } from './event-stream.ts';
 
 function bodyOf(chunks: readonly Uint8Array[]): ReadableStream<Uint8Array> {
@@ -38,7 +38,7 @@ test('chunks may split the bytes anywhere', async () => {
 		fc.constantFrom('data: ä😀\n', 'event: x\n', '\n', '\r\n', ': c\n', 'data: 1\n'),
 	);
 	await fc.assert(
-		fc.asyncProperty(text, fc.array(fc.nat()), async (lines, cuts) => {
+		fc.property(text, fc.array(fc.nat()), async (lines, cuts) => {
 			const whole = bytes(`${lines.join('')}\n\n`);
 			const places = [...new Set(cuts.map((cut) => cut % whole.length))].toSorted((a, b) => a - b);
 			const chunks = [0, ...places].map((from, index) => whole.slice(from, places[index]));

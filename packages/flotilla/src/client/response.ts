@@ -49,7 +49,7 @@ async function boundedText(operation: Operation, { body }: Response): Promise<st
 	const reader = body.getReader();
 	const decoder = new TextDecoder();
 	let text = '';
-	for (let bytes = 0; ; ) {
+	for (let bytes = 0; ;) {
 		const { done, value } = await reader.read();
 		if (done) return text + decoder.decode();
 		bytes += value.byteLength;

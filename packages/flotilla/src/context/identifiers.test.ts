@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { nodeRandom } from '../node/random.ts';
 import { timeOfUuidV7, uuidV7 } from './identifiers.ts';
 
@@ -12,9 +12,9 @@ function made(wallMs: number): string {
 
 const moment = fc.double({ min: 0, max: 2 ** 48 - 1, noNaN: true });
 
-test('a UUIDv7 has the form of RFC 9562 and encodes the millisecond in which it was made', () => {
+test('a UUIDv7 has the form of RFC 9562 and encodes the millisecond in which it was made', async () => {
 	const form = /^[0-9a-f]{8}-[0-9a-f]{4}-7[0-9a-f]{3}-[89ab][0-9a-f]{3}-[0-9a-f]{12}$/;
-	fc.assert(
+	await fc.assert(
 		fc.property(moment, (wallMs) => {
 			const text = made(wallMs);
 			assert.match(text, form);
@@ -24,8 +24,8 @@ test('a UUIDv7 has the form of RFC 9562 and encodes the millisecond in which it 
 	);
 });
 
-test('UUIDs sort by the millisecond in which they were made', () => {
-	fc.assert(
+test('UUIDs sort by the millisecond in which they were made', async () => {
+	await fc.assert(
 		fc.property(moment, moment, (one, other) => {
 			fc.pre(Math.floor(one) < Math.floor(other));
 			assert.ok(made(one) < made(other));

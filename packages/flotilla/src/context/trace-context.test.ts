@@ -1,18 +1,18 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { nodeRandom } from '../node/random.ts';
 import { TraceContext } from './trace-context.ts';
 
 const id = '4bf92f3577b34da6a3ce929d0e0e4736';
 const span = '00f067aa0ba902b7';
 
-test('a traceparent comes out as it went in', () => {
+test('a traceparent comes out as it went in', async () => {
 	const digits = (count: number) =>
 		fc
 			.string({ unit: fc.constantFrom(...'0123456789abcdef'), minLength: count, maxLength: count })
 			.filter((text) => !/^0*$/.test(text));
-	fc.assert(
+	await fc.assert(
 		fc.property(digits(32), digits(16), fc.boolean(), (traceId, spanId, sampled) => {
 			const text = `00-${traceId}-${spanId}-${sampled ? '01' : '00'}`;
 			const trace = TraceContext.parse(text);

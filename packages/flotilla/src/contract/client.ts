@@ -21,8 +21,7 @@ export interface CallOptions {
 
 /** The result of a call as a value: the output, or an error that the contract declares. */
 export type Result<Value, Problem> =
-	| { readonly ok: true; readonly value: Value }
-	| { readonly ok: false; readonly error: Problem };
+	{ readonly ok: true; readonly value: Value } | { readonly ok: false; readonly error: Problem };
 
 /** The typed client of a contract: a function for each operation. */
 export type Client<C> =

@@ -2,13 +2,7 @@ import type { HttpOperation } from './compile-operations.ts';
 
 /** The part of a request that carries a field of the input. `whole body`: the body is the value of the field. */
 export type FieldPlace =
-	| 'path'
-	| 'query'
-	| 'header'
-	| 'If-Match'
-	| 'cookie'
-	| 'whole body'
-	| 'body';
+	'path' | 'query' | 'header' | 'If-Match' | 'cookie' | 'whole body' | 'body';
 
 /** Returns the place of a field. */
 export function placeOf(http: HttpOperation, field: string): FieldPlace {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { z } from 'zod';
 import { largeSchema } from './large-schema.ts';
 import { jsonSchemaOf, wireSchema } from './schema.ts';
@@ -29,11 +29,11 @@ function graphOf(
 	return all;
 }
 
-test('a large schema has the JSON Schema that zod makes, and stays as it was', () => {
+test('a large schema has the JSON Schema that zod makes, and stays as it was', async () => {
 	const references = fc.array(fc.tuple(fc.nat(SIZE - 1), fc.nat(wrappers.length - 1)), {
 		maxLength: 3,
 	});
-	fc.assert(
+	await fc.assert(
 		fc.property(fc.array(references, { minLength: SIZE, maxLength: SIZE }), (fields) => {
 			for (const schema of graphOf(fields).flatMap((one) => [
 				one,

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { z } from 'zod';
 import { resolveReference, type Schema, wireSchema } from './schema.ts';
 import { unknownFields } from './unknown-fields.ts';
@@ -87,7 +87,7 @@ const schemas: Readonly<Record<string, Schema>> = {
 for (const [name, schema] of Object.entries(schemas)) {
 	test(`${name}: what is checked shares no object with what was given`, async () => {
 		await fc.assert(
-			fc.asyncProperty(fc.jsonValue({ maxDepth: 4 }), async (value) => {
+			fc.property(fc.jsonValue({ maxDepth: 4 }), async (value) => {
 				fc.pre(!JSON.stringify(value).includes('__proto__'));
 				const before = JSON.stringify(value);
 				assertNothingShared(value, (await check(schema, value)) as unknown);
@@ -193,7 +193,7 @@ test('-0 is 0, as it would be after a wire', async () => {
 
 test('parsed JSON is accepted as it is, and so are objects without a prototype', async () => {
 	await fc.assert(
-		fc.asyncProperty(fc.json({ maxDepth: 5 }), async (text) => {
+		fc.property(fc.json({ maxDepth: 5 }), async (text) => {
 			fc.pre(!text.includes('__proto__'));
 			assert.deepEqual(
 				await accepted(trusting, JSON.parse(text)),

@@ -24,8 +24,7 @@ export interface Issue {
 }
 
 export type Checked =
-	| { readonly value: unknown; readonly issues?: undefined }
-	| { readonly issues: readonly Issue[] };
+	{ readonly value: unknown; readonly issues?: undefined } | { readonly issues: readonly Issue[] };
 
 /** A schema compiled for the wire. */
 export interface WireSchema {

@@ -318,14 +318,7 @@ export interface BatchKind<Row = unknown> {
  * lone surrogate.
  */
 export type SqlValue =
-	| null
-	| string
-	| number
-	| boolean
-	| Uint8Array
-	| SqlInteger
-	| SqlJson
-	| SqlArray;
+	null | string | number | boolean | Uint8Array | SqlInteger | SqlJson | SqlArray;
 
 /** A parameter for an integer of 64 bits, as its digits. SQLite would compare a plain string as text. */
 export interface SqlInteger {

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { InFlight } from './in-flight.ts';
 
-test('it has the entries and the order of a Map, however often it has moved', () => {
+test('it has the entries and the order of a Map, however often it has moved', async () => {
 	const steps = fc.array(fc.tuple(fc.boolean(), fc.nat(12)), { minLength: 800, maxLength: 1_000 });
-	fc.assert(
+	await fc.assert(
 		fc.property(steps, (all) => {
 			const inFlight = new InFlight<number, number>();
 			const model = new Map<number, number>();

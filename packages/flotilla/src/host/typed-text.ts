@@ -11,14 +11,7 @@ const brand: unique symbol = Symbol.for('flotilla.typed-text');
  * - `ambiguous`: several columns of the row have this name. The text is empty.
  */
 export type TextKind =
-	| 'decimal'
-	| 'average'
-	| 'json'
-	| TimeKind
-	| 'interval'
-	| 'array'
-	| 'other'
-	| 'ambiguous';
+	'decimal' | 'average' | 'json' | TimeKind | 'interval' | 'array' | 'other' | 'ambiguous';
 
 export type TimeKind = 'date' | 'timestamp' | 'timestamptz';
 

@@ -28,7 +28,7 @@ test('timers with one delay fire in the order in which they were set', async () 
 			clock.setTimer(1, () => fired.push(number));
 			// Other work between two of them: the first one may be early, and the second one due.
 			setTimeout(() => {
-				for (const endMs = performance.now() + 0.1; performance.now() < endMs; );
+				for (const endMs = performance.now() + 0.1; performance.now() < endMs;);
 			}, 1);
 		}
 		while (fired.length < 6) await new Promise(setImmediate);

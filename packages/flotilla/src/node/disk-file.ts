@@ -63,7 +63,7 @@ export class NodeDiskFile implements DiskFile {
 		return this.#change(async () => {
 			if (this.#torn !== undefined) throw this.#torn;
 			try {
-				for (let written = 0; written < bytes.length; ) {
+				for (let written = 0; written < bytes.length;) {
 					written += (await this.#handle.write(bytes, written)).bytesWritten;
 				}
 			} catch (error) {

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { pathToFileURL } from 'node:url';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { migrationsFrom } from './migration-directory.ts';
 
 function namesIn(files: Readonly<Record<string, string>>): readonly string[] {
@@ -51,7 +51,7 @@ test('a file that undoes another one never runs', () => {
 	]);
 });
 
-test('every migration runs in the order of all its numbers, however the directory spells them', () => {
+test('every migration runs in the order of all its numbers, however the directory spells them', async () => {
 	const version = fc.array(fc.integer({ min: 1, max: 12 }), { minLength: 1, maxLength: 3 });
 	const migration = fc.record({
 		version,
@@ -75,7 +75,7 @@ test('every migration runs in the order of all its numbers, however the director
 			named.map(({ name }) => name),
 		);
 	});
-	fc.assert(property, { seed: 1, numRuns: 100 });
+	await fc.assert(property, { seed: 1, numRuns: 100 });
 	assert.deepEqual(namesIn({ '1_part10.sql': '', '1_part9.sql': '' }), ['1_part9', '1_part10']);
 });
 

@@ -91,7 +91,7 @@ test('a call without a response is sent to another instance, too: a query always
 	}
 	const usual = await caller('usual');
 	// The connection to the silent instance may take longer than that to the other one.
-	for (let isRejected = false; !isRejected; ) {
+	for (let isRejected = false; !isRejected;) {
 		const served = Array.from({ length: 10 }, () =>
 			usual.serve({ depth: 1 }, { timeoutMs: 1_500 }),
 		);

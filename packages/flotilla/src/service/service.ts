@@ -71,8 +71,7 @@ export interface AnyImplementation {
 export type AnyHandler = (input: never, call: never) => unknown;
 export type AnySubscriber = (data: never, delivery: never) => unknown;
 export type AnySubscription =
-	| AnySubscriber
-	| { readonly handler: AnySubscriber; readonly retry?: RetryPolicy };
+	AnySubscriber | { readonly handler: AnySubscriber; readonly retry?: RetryPolicy };
 
 /** The dependencies of a service, its database and its settings. */
 export interface ServiceOptions<

@@ -21,8 +21,7 @@ export interface StoredVersions extends VersionRange {
 
 /** The operation whose schema reads a stored input; or the reason why there is none, as the rest of a sentence. */
 export type InputReader =
-	| { readonly operation: Operation }
-	| { readonly problem: string; readonly isNewer: boolean };
+	{ readonly operation: Operation } | { readonly problem: string; readonly isNewer: boolean };
 
 /**
  * Chooses the version that reads a stored input. An input never crosses a major version without a declaration of what it means

@@ -31,7 +31,7 @@ export function tokenize(text: string, dialect: Dialect): Token[] {
 	const [read, space] =
 		dialect === 'postgres' ? [postgresToken, POSTGRES_SPACE] : [sqliteToken, SQLITE_SPACE];
 	const tokens: Token[] = [];
-	for (let at = skip(space, text, 0); at < text.length; ) {
+	for (let at = skip(space, text, 0); at < text.length;) {
 		const token = read(text, at);
 		tokens.push(token);
 		at = skip(space, text, token.end);
@@ -89,7 +89,7 @@ function nestedComment(text: string, start: number): Token {
 function postgresString(text: string, start: number, quoteAt: number): Token {
 	const prefix = text.slice(start, quoteAt).toLowerCase();
 	let value = '';
-	for (let from = quoteAt; ; ) {
+	for (let from = quoteAt; ;) {
 		const close = prefix === 'e' ? closingQuoteWithEscapes(text, from) : closingQuote(text, from);
 		if (close === -1) return plain('invalid', text, start, text.length);
 		value += text.slice(from + 1, close).replaceAll("''", "'");

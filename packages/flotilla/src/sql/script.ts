@@ -17,7 +17,7 @@ export function splitScript(script: string, dialect: Dialect): ScriptStatement[]
 	const statements: ScriptStatement[] = [];
 	const all = codeOf(script, dialect);
 	let start = 0;
-	for (let from = 0; start < script.length; ) {
+	for (let from = 0; start < script.length;) {
 		const to = endOfStatement(all, from);
 		const end = all[to]?.end ?? script.length;
 		statements.push({ text: script.slice(start, end), start, tokens: all.slice(from, to) });

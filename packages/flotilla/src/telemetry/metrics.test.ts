@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { bucketBoundsSeconds } from './histogram.ts';
 import { Metrics } from './metrics.ts';
 
@@ -69,11 +69,11 @@ function unescaped(text: string): string {
 	return text.replaceAll(/\\(.)/g, (_, letter: string) => (letter === 'n' ? '\n' : letter));
 }
 
-test('labels and help texts may contain any characters', () => {
+test('labels and help texts may contain any characters', async () => {
 	const label = fc.string({
 		unit: fc.constantFrom('"', '\\', '\n', 'n', '}', '{', ',', '=', 'ü', ' '),
 	});
-	fc.assert(
+	await fc.assert(
 		fc.property(label, label, label, (one, other, help) => {
 			const metrics = new Metrics();
 			metrics.counter('a_total', help, { one, other }).value = 3;
@@ -89,14 +89,14 @@ test('labels and help texts may contain any characters', () => {
 	);
 });
 
-test('a histogram is cumulative, its last bucket has all, and the bounds belong to theirs', () => {
+test('a histogram is cumulative, its last bucket has all, and the bounds belong to theirs', async () => {
 	const durations = fc.array(
 		fc.oneof(
 			fc.double({ min: 0, max: 20_000, noNaN: true }),
 			fc.constantFrom(...bucketBoundsSeconds.map((bound) => bound * 1_000)),
 		),
 	);
-	fc.assert(
+	await fc.assert(
 		fc.property(durations, (all) => {
 			const metrics = new Metrics();
 			const histogram = metrics.histogram('a_seconds', 'A.', { b: 'c' });

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { type ErrorCode, errorTable } from '../errors/error-table.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import { decodeError, encodeError } from './error-body.ts';
@@ -10,11 +10,11 @@ const bytesOf = (text: string) => new TextEncoder().encode(text);
 
 const received = (error: FlotillaError) => decodeError(bytesOf(encodeError(error)));
 
-test('an error of the platform does not change on its way through several instances', () => {
+test('an error of the platform does not change on its way through several instances', async () => {
 	const code = fc.constantFrom(...(Object.keys(errorTable) as ErrorCode[]));
 	const effect = fc.constantFrom('none', 'unknown', 'done');
 	const details = fc.dictionary(fc.string(), json, { noNullPrototype: true });
-	fc.assert(
+	await fc.assert(
 		fc.property(code, fc.string(), effect, details, (...[made, message, effect, details]) => {
 			const error = new FlotillaError(made, message, { effect, details });
 			const again = received(received(error));

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { isFlotillaError } from '../errors/flotilla-error.ts';
 import { formatLimits } from '../host/format-limits.ts';
 import { type FrameKind, FrameReader, frameKind, parseBody, splitName, textOf } from './frame.ts';
@@ -57,8 +57,8 @@ function read(chunks: Iterable<Uint8Array>, maxBytes: number): readonly [Frame[]
 	return [frames];
 }
 
-test('a stream may split and join frames anywhere', () => {
-	fc.assert(
+test('a stream may split and join frames anywhere', async () => {
+	await fc.assert(
 		fc.property(fc.array(frame, { maxLength: 12 }), cuts, (frames, lengths) => {
 			const [same, code] = read(pieces(written(frames), lengths), formatLimits.frameBytes);
 			assert.equal(code, undefined);
@@ -68,7 +68,7 @@ test('a stream may split and join frames anywhere', () => {
 	);
 });
 
-test('any bytes are decoded to frames or rejected once', () => {
+test('any bytes are decoded to frames or rejected once', async () => {
 	// Prefers short lengths, so that many streams get past the first frame.
 	const head = fc.tuple(fc.integer({ min: 0, max: 300 }), fc.integer({ min: 0, max: 40 }));
 	const begun = fc.tuple(head, number, fc.uint8Array({ maxLength: 30 })).map((parts) => {
@@ -83,7 +83,7 @@ test('any bytes are decoded to frames or rejected once', () => {
 	const whole = frame.map((one) => Buffer.from(written([one])));
 	const noise = fc.uint8Array({ maxLength: 60 }).map((bytes) => Buffer.from(bytes));
 	const streams = fc.array(fc.oneof(whole, begun, noise), { maxLength: 8 });
-	fc.assert(
+	await fc.assert(
 		fc.property(streams, cuts, (parts, lengths) => {
 			const bytes = new Uint8Array(Buffer.concat(parts));
 			const [cut, cutCode] = read(pieces(bytes, lengths), 256);
@@ -162,8 +162,8 @@ test('the longest frame that may be written may be read', () => {
 	assert.equal(only?.body.length, body.length);
 });
 
-test('bytes travel as they are, behind the name of their handler', () => {
-	fc.assert(
+test('bytes travel as they are, behind the name of their handler', async () => {
+	await fc.assert(
 		fc.property(fc.uint8Array(), fc.stringMatching(/^[a-z.]{1,20}$/), (bytes, name) => {
 			const writer = new FrameWriter();
 			writer.add(frameKind.message, 0, bytes, name);
@@ -203,13 +203,13 @@ test('brackets in a string do not count, wherever its quotation marks and backsl
 	}
 });
 
-test('the depth of any JSON is counted as its parser counts it', () => {
+test('the depth of any JSON is counted as its parser counts it', async () => {
 	const depthOf = (value: unknown): number =>
 		typeof value === 'object' && value !== null
 			? 1 + Math.max(0, ...Object.values(value).map(depthOf))
 			: 0;
 	const stringUnit = fc.constantFrom(...'"\\[]{}é😀');
-	fc.assert(
+	await fc.assert(
 		fc.property(fc.jsonValue({ stringUnit }), (value) => {
 			const parse = (depth: number) => () => {
 				const around = depth - depthOf(value);
@@ -236,9 +236,9 @@ test('frames that were taken stay as they are while further ones are written', (
 	assert.equal(writer.sizeBytes, 0);
 });
 
-test('batches of any size leave in chunks of whole frames, and without a byte of older memory', () => {
+test('batches of any size leave in chunks of whole frames, and without a byte of older memory', async () => {
 	const sizes = fc.array(fc.oneof(fc.nat(100), fc.nat(70_000)), { maxLength: 12 });
-	fc.assert(
+	await fc.assert(
 		fc.property(fc.array(sizes, { maxLength: 4 }), (batches) => {
 			const writer = new FrameWriter();
 			for (const batch of batches) {

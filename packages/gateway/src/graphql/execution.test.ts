@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
 	buildSchema,
 	execute as executeByLibrary,
@@ -177,7 +177,7 @@ function isNullAt(data: unknown, path: readonly (string | number)[]): string | u
 test('any document has the data that graphql-js gives it, and errors for the same nulls', async () => {
 	let failures = 0;
 	const requests = fc.array(variables, { minLength: 3, maxLength: 3 });
-	const property = fc.asyncProperty(documents, requests, async (text, all) => {
+	const property = fc.property(documents, requests, async (text, all) => {
 		const document = parse(text);
 		for (const variableValues of all) {
 			const expected = await executeByLibrary({ schema, document, variableValues });

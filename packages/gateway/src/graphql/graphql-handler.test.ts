@@ -130,7 +130,7 @@ test('the outcome of a command is awaited as long as the client says', async () 
 	});
 	// The subscription fails until the job exists.
 	const watch = { query: 'subscription { jobsWatch(id: "w1") { id } }' };
-	for (let type = 'json'; type.includes('json'); ) {
+	for (let type = 'json'; type.includes('json');) {
 		const response = await post(gateway, watch, ada);
 		type = response.headers.get('content-type') ?? '';
 		await response.body?.cancel();

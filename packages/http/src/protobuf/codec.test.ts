@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { decodeMessage } from './decode.ts';
 import { encodeMessage } from './encode.ts';
 import { messageOfJson } from './json.ts';
@@ -27,7 +27,7 @@ const code = 'FLOTILLA_REQUEST_MALFORMED';
 const decode = (hex: string, options: DecodeOptions) =>
 	decodeMessage(sample, Buffer.from(hex.replaceAll(' ', ''), 'hex'), options);
 
-test('a message is the same after encoding and decoding', () => {
+test('a message is the same after encoding and decoding', async () => {
 	const values = fc.record({
 		text: fc.string({ unit: 'binary' }),
 		count: fc.maxSafeInteger(),
@@ -42,7 +42,7 @@ test('a message is the same after encoding and decoding', () => {
 		id: fc.uint8Array().map((bytes) => Buffer.from(bytes).toString('hex')),
 		time: fc.maxSafeInteger(),
 	});
-	fc.assert(
+	await fc.assert(
 		fc.property(values, fc.constantFrom(strict, tolerant), (value, options) => {
 			const decoded = decodeMessage(sample, encodeMessage(sample, value), options);
 			assert.deepEqual(decoded, structuredClone(value));

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { limits } from '../limits.ts';
 import { type QueryName, queries } from '../queries.ts';
 import { batchOf, metricOf, startMs, TestStore, times, traceIdOf } from '../store/testing-store.ts';
@@ -54,7 +54,7 @@ test('a damaged request is rejected, or kept so that every query still works', a
 	using kept = new TestStore();
 	const changes = fc.array(fc.tuple(fc.nat(), fc.nat(255)), { maxLength: 3 });
 	await fc.assert(
-		fc.asyncProperty(
+		fc.property(
 			fc.constantFrom(...writeRequests(batch)),
 			changes,
 			async ({ signal, body: whole }, bytes) => {

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { arrange, type StoredSpan } from './clocks.ts';
 
 const usual = { name: '', service: '', outcome: 'ok', failed: false, attributes: {} };
 
-test('whatever the clocks and the parents say, each span is shown once, and not before its parent', () => {
+test('whatever the clocks and the parents say, each span is shown once, and not before its parent', async () => {
 	const span = fc.record({
 		parentId: fc.nat(12).map(String),
 		instance: fc.constantFrom('a', 'b', 'c'),
@@ -13,7 +13,7 @@ test('whatever the clocks and the parents say, each span is shown once, and not 
 		startMs: fc.nat(10_000_000),
 		durationMs: fc.nat(1_000),
 	});
-	fc.assert(
+	await fc.assert(
 		fc.property(fc.array(span), (given) => {
 			const { spans } = arrange(given.map((one, id) => ({ ...usual, ...one, spanId: `${id}` })));
 			assert.deepEqual(

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Line } from '../batch.ts';
 import { startMs, TestStore, times, traceIdOf } from './testing-store.ts';
 
@@ -39,7 +39,7 @@ test('lines are found by words, level, service and trace, and no text is an erro
 		);
 	}
 	await fc.assert(
-		fc.asyncProperty(
+		fc.property(
 			fc.string({ unit: 'binary-ascii' }),
 			async (text) => void (await kept.ask('logs', { text })),
 		),

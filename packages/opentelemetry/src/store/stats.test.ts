@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { limits } from '../limits.ts';
 import { Tally } from './tally.ts';
 import { batchOf, from, metricOf, startMs, TestStore, times } from './testing-store.ts';
 
-test('percentiles of added tallies are within 5 % of the true ones', () => {
-	fc.assert(
+test('percentiles of added tallies are within 5 % of the true ones', async () => {
+	await fc.assert(
 		fc.property(
 			fc.array(fc.double({ min: 0.001, max: 1e7, noNaN: true }), { minLength: 1, size: 'medium' }),
 			(all) => {

@@ -50,7 +50,7 @@ export function writeTraces(tables: Tables, chosen: readonly SpanPlace[], atMs: 
 export function settleTraces(tables: Tables): void {
 	const sql =
 		'select traceId, key, atMs from late_spans cross join traces using (traceId) order by late_spans.rowid limit 1';
-	for (let writtenBytes = 0; writtenBytes < limits.traceBytes / 4; ) {
+	for (let writtenBytes = 0; writtenBytes < limits.traceBytes / 4;) {
 		const oldest = tables.first<TraceRow & { traceId: string }>(sql);
 		if (oldest === undefined) return;
 		writtenBytes += rewrite(tables, oldest.traceId, [], oldest);

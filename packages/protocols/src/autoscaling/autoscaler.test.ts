@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { Autoscaler } from './autoscaler.ts';
 import { serve } from './testing-fleet.ts';
 
@@ -58,7 +58,7 @@ test('a fall leaves enough instances for the busiest moment of its calm', () => 
 	}
 });
 
-test('instances stay within their bounds, and fall by a quarter at most, after five fully measured minutes', () => {
+test('instances stay within their bounds, and fall by a quarter at most, after five fully measured minutes', async () => {
 	const stretch = fc.record({
 		looks: fc.integer({ min: 1, max: 40 }),
 		everySeconds: fc.constantFrom(2, 20, 20, 400),
@@ -83,7 +83,7 @@ test('instances stay within their bounds, and fall by a quarter at most, after f
 			}
 		}
 	});
-	fc.assert(property);
+	await fc.assert(property);
 	assert.ok(falls > 0);
 });
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { bytes, codecOf, flag, list, text, union, whole } from './codec.ts';
 
 type Sample =
@@ -18,8 +18,8 @@ const samples = fc.record({
 	data: fc.uint8Array(),
 });
 
-test('a value comes back from its bytes, and no beginning of them is a value', () => {
-	fc.assert(
+test('a value comes back from its bytes, and no beginning of them is a value', async () => {
+	await fc.assert(
 		fc.property(samples, fc.nat(), (sample, cut) => {
 			const encoded = codec.encode(sample);
 			assert.deepEqual(codec.decode(encoded), { ...sample });
@@ -28,7 +28,7 @@ test('a value comes back from its bytes, and no beginning of them is a value', (
 	);
 });
 
-test('damaged bytes are rejected, or are the only encoding of another value', () => {
+test('damaged bytes are rejected, or are the only encoding of another value', async () => {
 	const property = fc.property(samples, fc.nat(), fc.nat(255), (sample, at, byte) => {
 		const damaged = codec.encode(sample);
 		damaged[at % damaged.length] = byte;
@@ -38,7 +38,7 @@ test('damaged bytes are rejected, or are the only encoding of another value', ()
 			assert.match(String(error), /^RangeError: Cannot decode/);
 		}
 	});
-	fc.assert(property, { numRuns: 1_000 });
+	await fc.assert(property, { numRuns: 1_000 });
 });
 
 test('the bytes begin with a version, and a newer one is rejected', () => {

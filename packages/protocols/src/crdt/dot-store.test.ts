@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { type CrdtState, dotStore } from './dot-store.ts';
 
 const { empty, merge } = dotStore;
@@ -34,7 +34,7 @@ for (const [when, writers] of [
 	['among three writers', ['a', 'b', 'c']],
 	['even if two replicas have one name', ['a', 'a', 'b']],
 ] as const) {
-	test(`merging is commutative, associative and idempotent ${when}`, () => {
+	test(`merging is commutative, associative and idempotent ${when}`, async () => {
 		const triples = runsOf(writers).chain((all) =>
 			fc.shuffledSubarray(all, { minLength: 3, maxLength: 3 }),
 		);
@@ -44,12 +44,12 @@ for (const [when, writers] of [
 			same(merge(a, a), a);
 			assert.ok(dotStore.isState(JSON.parse(JSON.stringify(a))));
 		});
-		fc.assert(laws, { numRuns: 300 });
+		await fc.assert(laws, { numRuns: 300 });
 	});
 }
 
-test('the differences alone, in reverse, give the merge of all states, with one range for each writer', () => {
-	fc.assert(
+test('the differences alone, in reverse, give the merge of all states, with one range for each writer', async () => {
+	await fc.assert(
 		fc.property(runsOf(['a', 'b', 'c']), (all) => {
 			const merged = all.filter((_, at) => at % 2 === 1).reduceRight(merge);
 			same(merged, all.reduce(merge));

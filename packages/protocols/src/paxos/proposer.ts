@@ -146,7 +146,7 @@ export class Proposer implements Leadership {
 
 	#send(members: readonly Member[], votes: readonly SlotVote[]): void {
 		const bytesMax = this.#local.tuning.messageBytes;
-		for (let start = 0; start < votes.length; ) {
+		for (let start = 0; start < votes.length;) {
 			const { ballot, slot } = votes[start] as SlotVote;
 			const values = batchOf(votes, { start, bytesMax }).map(({ value }) => value);
 			for (const to of members) this.#outbox.send(to, { kind: 'accept', ballot, slot, values });

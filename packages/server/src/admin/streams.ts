@@ -113,7 +113,7 @@ async function verifyService(
 	json: boolean | undefined,
 ): Promise<boolean> {
 	let isIntact = true;
-	for (let input: VerifyInput = { anchor }; ; ) {
+	for (let input: VerifyInput = { anchor }; ;) {
 		const page = await client.verify(input, { service });
 		const [{ service: _, findings, ...progress }] = found(page, noAggregates(service));
 		for (const finding of findings)

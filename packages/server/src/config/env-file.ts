@@ -73,7 +73,7 @@ async function variablesIn(path: string): Promise<NodeJS.Dict<string>> {
 function parseVariables(saved: string, path: string): NodeJS.Dict<string> {
 	const text = `${saved.replaceAll(/\r\n?/g, '\n')}\n`;
 	const variables: NodeJS.Dict<string> = {};
-	for (let at = 0; at < text.length; ) {
+	for (let at = 0; at < text.length;) {
 		const rest = text.slice(at);
 		const [entry, name, value] = ENTRY.exec(rest) ?? [];
 		if (entry === undefined) {

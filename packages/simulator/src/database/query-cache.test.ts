@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { StatementSync } from 'node:sqlite';
 import { type TestContext, test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { limits } from '../limits.ts';
 import { SimulatedSqlite } from './simulated-sqlite.ts';
 
@@ -79,7 +79,7 @@ function resultOf(run: () => unknown): unknown {
 }
 
 for (const addition of additions) {
-	test(`a check gets the same rows as a query without the cache, with: ${addition}`, () => {
+	test(`a check gets the same rows as a query without the cache, with: ${addition}`, async () => {
 		const inAnyOrder = fc.shuffledSubarray(writes, { minLength: writes.length });
 		const property = fc.property(inAnyOrder, (statements) => {
 			using database = open();
@@ -100,7 +100,7 @@ for (const addition of additions) {
 			}
 			assert.deepEqual(cached(), direct());
 		});
-		fc.assert(property, { numRuns: 10 });
+		await fc.assert(property, { numRuns: 10 });
 	});
 }
 

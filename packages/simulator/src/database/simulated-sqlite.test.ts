@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { Chance } from '../kernel/chance.ts';
 import { SimulatedSqlite } from './simulated-sqlite.ts';
 
@@ -43,8 +43,8 @@ test("the shortcut for the platform's clock has the result of SQLite", () => {
 	sqlite.close();
 });
 
-test('a power loss keeps what was synced, and of later commits only the first ones', () => {
-	fc.assert(
+test('a power loss keeps what was synced, and of later commits only the first ones', async () => {
+	await fc.assert(
 		fc.property(fc.nat(), fc.nat({ max: 8 }), fc.nat({ max: 8 }), (seed, synced, unsynced) => {
 			const { sqlite, writer, numbers, random } = storage(seed);
 			const connection = writer('full');

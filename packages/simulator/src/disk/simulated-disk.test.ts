@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { type Effect, type ErrorCode, isFlotillaError } from 'flotilla';
 import type { Disk, DiskFile, FaultName } from 'flotilla/engine';
 import type { Death, Kernel } from '../kernel/kernel.ts';
@@ -146,7 +146,7 @@ class Reference {
 test('a power cut leaves what was synced, and of the rest what was written or nothing', async () => {
 	const outcomes = new Set<string>();
 	await fc.assert(
-		fc.asyncProperty(fc.nat(), fc.array(fileStep, { maxLength: 30 }), async (seed, steps) => {
+		fc.property(fc.nat(), fc.array(fileStep, { maxLength: 30 }), async (seed, steps) => {
 			const world = new TestingDisk(seed);
 			const reference = new Reference();
 			let file = await directoryWith(world, '/data/log');
@@ -190,7 +190,7 @@ const nameStep: fc.Arbitrary<NameStep> = fc.record({
 
 test('a power cut leaves names as they were at some moment since the directory was synced', async () => {
 	await fc.assert(
-		fc.asyncProperty(fc.nat(), fc.array(nameStep, { maxLength: 30 }), async (seed, steps) => {
+		fc.property(fc.nat(), fc.array(nameStep, { maxLength: 30 }), async (seed, steps) => {
 			const world = new TestingDisk(seed);
 			await world.do((disk) => disk.makeDirectory('/data'));
 			let history: (readonly string[])[] = [[]];

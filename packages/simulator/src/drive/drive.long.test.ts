@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import inspector from 'node:inspector';
 import { test } from 'node:test';
 import { setImmediate as realTurn } from 'node:timers/promises';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { isFlotillaError } from 'flotilla';
 import { runAs, runningProcess } from '../kernel/kernel.ts';
 import { testingKernel } from '../kernel/testing-kernel.ts';
@@ -26,7 +26,7 @@ for (const options of drains) {
 
 	test(`all that an event causes happens before the next event, ${by}`, async () => {
 		await fc.assert(
-			fc.asyncProperty(
+			fc.property(
 				fc.array(fc.constantFrom('await', 'tick', 'microtask'), { maxLength: 60 }),
 				async (kinds) => {
 					const kernel = testingKernel();

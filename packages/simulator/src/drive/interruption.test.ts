@@ -24,7 +24,7 @@ test('a run whose thread gets no processor is repeated, and has no failure', asy
 
 test('an event that exceeds its CPU time fails the run, even if it ends before the timeout', async () => {
 	const compute = (): void => {
-		for (const endMs = threadCpuMs() + 110; threadCpuMs() < endMs; );
+		for (const endMs = threadCpuMs() + 110; threadCpuMs() < endMs;);
 	};
 	assert.equal(await endOf(compute, 1_000), 'failed');
 });

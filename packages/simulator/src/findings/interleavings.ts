@@ -77,7 +77,7 @@ export async function searchInterleavings<Run extends { readonly report: Report 
 	const { calls = [] } = options;
 	const max = Math.min(limits.interleavings, limits.interleavedCalls / calls.length);
 	const candidates = interleavingsOf(calls);
-	for (let next = candidates.next(); !next.done; ) {
+	for (let next = candidates.next(); !next.done;) {
 		if (tried >= max) return ended(unchanged, true);
 		tried++;
 		// With entries, a report has the calls as they were made.

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { shrink } from './shrink.ts';
 
 const upTo = (count: number): readonly number[] =>
@@ -8,7 +8,7 @@ const upTo = (count: number): readonly number[] =>
 
 test('finds the few that matter among many', async () => {
 	await fc.assert(
-		fc.asyncProperty(
+		fc.property(
 			fc.integer({ min: 1, max: 60 }),
 			fc.uniqueArray(fc.nat({ max: 59 }), { maxLength: 4 }),
 			async (count, wanted) => {

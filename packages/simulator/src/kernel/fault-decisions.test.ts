@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { FaultName } from 'flotilla/engine';
 import { Chance } from './chance.ts';
 import { FaultDecisions, faultScope } from './fault-decisions.ts';
@@ -42,8 +42,8 @@ function struck(
 	return decisions.records.map(({ id }) => id);
 }
 
-test('leaving faults out changes none of the others, and neither does the order of the questions', () => {
-	fc.assert(
+test('leaving faults out changes none of the others, and neither does the order of the questions', async () => {
+	await fc.assert(
 		fc.property(fc.nat(), occasions, fc.nat(), (seed, asked, which) => {
 			const all = struck(seed, asked);
 			assert.deepEqual(struck(seed, asked.toReversed()).toSorted(), all.toSorted());

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { MachineProcess } from './process.ts';
 import { testingKernel } from './testing-kernel.ts';
 
@@ -26,9 +26,9 @@ test('a clock may be wrong from the start, go too fast, and jump; the monotonic 
 	assert.equal(process.monotonicMs(), 1_050);
 });
 
-test('a machine whose clock goes too fast waits for too short a time, by as much', () => {
+test('a machine whose clock goes too fast waits for too short a time, by as much', async () => {
 	const drifts = fc.double({ min: -0.05, max: 0.05, noNaN: true });
-	fc.assert(
+	await fc.assert(
 		fc.property(drifts, fc.integer({ min: 1, max: 100_000 }), (drift, ownMs) => {
 			const { process, pass } = processWith({ offsetMs: 0, drift });
 			pass(process.trueDelayMs(ownMs) + 0.001);

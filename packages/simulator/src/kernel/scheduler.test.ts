@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { Chance } from './chance.ts';
 import { type Owner, Scheduler } from './scheduler.ts';
 
@@ -13,8 +13,8 @@ const seeded = (seed: number): Scheduler => {
 	return new Scheduler(() => stream.uint32());
 };
 
-test('things happen in the order of their times, whatever the order in which they were scheduled', () => {
-	fc.assert(
+test('things happen in the order of their times, whatever the order in which they were scheduled', async () => {
+	await fc.assert(
 		fc.property(fc.array(fc.nat({ max: 50 })), fc.nat(), (delays, seed) => {
 			const scheduler = seeded(seed);
 			const happened: number[] = [];
@@ -57,8 +57,8 @@ test('what was cancelled, or belongs to the dead, does not happen', () => {
 	assert.deepEqual(happened, ['kept']);
 });
 
-test('events that an owner missed while paused run afterwards, in the order in which they were due', () => {
-	fc.assert(
+test('events that an owner missed while paused run afterwards, in the order in which they were due', async () => {
+	await fc.assert(
 		fc.property(fc.array(fc.nat({ max: 100 })), fc.nat(), (delays, seed) => {
 			const scheduler = seeded(seed);
 			const owner: Owner = { alive: true, pausedUntilMs: 60 };

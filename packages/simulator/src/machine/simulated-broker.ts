@@ -89,7 +89,7 @@ function clientOf(
 	return {
 		publish: async (topic, { json }) => void (await ask({ topic, json })),
 		async *follow(topic, { after: cursor, count }) {
-			for (let after = Number(cursor ?? 0); ; ) {
+			for (let after = Number(cursor ?? 0); ;) {
 				const bodies = (await ask({ topic, after, count })).map((text) =>
 					new TextEncoder().encode(text),
 				);

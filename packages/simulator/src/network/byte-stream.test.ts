@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { FaultName } from 'flotilla/engine';
 import { pass, run } from '../kernel/testing-kernel.ts';
 import { open, serve, TestingNetwork, type TestingStream } from './testing-network.ts';
@@ -194,7 +194,7 @@ const weights = fc.array(fc.tuple(fc.constantFrom(...streamFaults), fc.constantF
 
 test('whatever happens, what arrives is a prefix of what was sent, and every end is reported once', async () => {
 	await fc.assert(
-		fc.asyncProperty(
+		fc.property(
 			fc.nat(),
 			weights,
 			fc.array(fc.oneof({ weight: 9, arbitrary: step }, { weight: 1, arbitrary: drastic }), {
@@ -221,7 +221,7 @@ test('whatever happens, what arrives is a prefix of what was sent, and every end
 
 test('without breaking faults everything arrives, late as it may be', async () => {
 	await fc.assert(
-		fc.asyncProperty(
+		fc.property(
 			fc.nat(),
 			fc.array(fc.integer({ min: 1, max: 200_000 }), { minLength: 1, maxLength: 12 }),
 			async (seed, sizes) => {
@@ -250,7 +250,7 @@ test('without breaking faults everything arrives, late as it may be', async () =
 });
 
 test('one seed gives one run, another one another', async () => {
-	const steps = fc.sample(step, { numRuns: 40, seed: 7 });
+	const steps = await fc.sample(step, { numRuns: 40, seed: 7 });
 	const faults = streamFaults.map((fault) => [fault, 1] as const);
 	const first = await play(3, faults, steps);
 	const again = await play(3, faults, steps);

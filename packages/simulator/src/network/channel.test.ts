@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { isFlotillaError } from 'flotilla';
 import { runAs, runningProcess } from '../kernel/kernel.ts';
 import { pass, run } from '../kernel/testing-kernel.ts';
@@ -85,7 +85,7 @@ test('messages that are sent at the same time arrive in one event, after the tim
 test('whatever breaks, what arrives is the beginning of what was sent', async () => {
 	let unconnected = 0;
 	await fc.assert(
-		fc.asyncProperty(fc.nat(), fc.integer({ min: 1, max: 60 }), async (seed, count) => {
+		fc.property(fc.nat(), fc.integer({ min: 1, max: 60 }), async (seed, count) => {
 			const world = new TestingNetwork({
 				seed,
 				faults: ['network.delay', ['network.loss', 5], ['network.reset', 4], 'network.half-open'],

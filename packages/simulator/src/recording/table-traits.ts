@@ -113,7 +113,7 @@ function columnsAfter(
 	let [, definitions] = DEFINITIONS.exec(statement) ?? [];
 	if (definitions === undefined || /\b(?:as select|like|inherits)\b/.test(statement))
 		return undefined;
-	for (let outer = ''; outer !== definitions; ) {
+	for (let outer = ''; outer !== definitions;) {
 		outer = definitions;
 		definitions = outer.replaceAll(/'[^']*'|\([^()']*\)|\[[^[\]']*\]/g, ' ');
 	}

@@ -345,7 +345,7 @@ export class SimulatedWorld implements World {
 		const sending = failure ?? this.#doubles.fetch(process, request);
 		if (action !== undefined) {
 			action.isStopped = failure !== undefined;
-			recording.ending(action, () => sending);
+			void recording.ending(action, () => sending);
 		}
 		const responding = this.#crashes.watched(process, sending);
 		if (aimed === undefined || action === undefined || failure !== undefined) return responding;

@@ -1,4 +1,5 @@
-import { sample, stringMatching } from 'fast-check';
+import { Random, stringMatching } from 'fast-check';
+import { xorshift128plus } from 'pure-rand/generator/xorshift128plus';
 import { runOutside } from '../kernel/kernel.ts';
 import type { Choices } from './choices.ts';
 import type { Scalar } from './entity.ts';
@@ -235,12 +236,21 @@ function matchingAll(schema: Schema): readonly string[] {
 	return [...each.flat(), ...joined];
 }
 
+/** Draws from the generator itself, because `sample` of fast-check is asynchronous. */
+function drawMatching(pattern: RegExp): readonly string[] {
+	const strings = stringMatching(pattern);
+	const source = xorshift128plus(1);
+	return Array.from({ length: 100 }, () => {
+		source.jump();
+		return strings.generate(new Random(source), undefined).value;
+	});
+}
+
 /** The samples depend only on the pattern, so that all runs of a thread can share them. */
 function matching(pattern: string): readonly string[] {
 	return samples.getOrInsertComputed(pattern, () => {
 		try {
-			const strings = runOutside(() => stringMatching(patternOf(pattern)));
-			const some = runOutside(() => sample(strings, { seed: 1, numRuns: 100, unbiased: true }));
+			const some = runOutside(() => drawMatching(patternOf(pattern)));
 			return [...new Set(some)].filter((one) => one !== '');
 		} catch {
 			// fast-check supports no lookahead. If the pattern is not that of a password, the operation needs an example.

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { postgres } from '@flotilla/postgres';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { app, contract, json, service, type Writer } from 'flotilla';
 import { type RunOptions, run } from 'flotilla/run';
 import { z } from 'zod';
@@ -155,7 +155,7 @@ test('every type returns unchanged from a server and from PGlite, as the same te
 	opened.defer(() => drop(url as string, 'database', `${prefix}samples`));
 	const onServer = await start(opened, { databases: postgres({ url: url as string, prefix }) });
 	const onPglite = await start(opened, {});
-	const property = fc.asyncProperty(rows, async (row) => {
+	const property = fc.property(rows, async (row) => {
 		const [real, embedded] = await Promise.all([onServer(row), onPglite(row)]);
 		assert.deepEqual(real?.decoded, row);
 		assert.deepEqual(embedded, real);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 /** One action of a handler in its transaction. Each number ends up in a table, at once or later. */
 export type Action =
@@ -39,14 +39,17 @@ function body(depth: number): fc.Arbitrary<readonly Action[]> {
 }
 
 /** Scripts whose numbers are all different. */
-export function scriptsOf(seed: number, count: number): readonly (readonly Action[])[] {
+export async function scriptsOf(
+	seed: number,
+	count: number,
+): Promise<readonly (readonly Action[])[]> {
 	let last = 0;
 	const numbered = (actions: readonly Action[]): readonly Action[] =>
 		actions.map((action) => {
 			if (action.type === 'nest') return { ...action, body: numbered(action.body) };
 			return 'n' in action ? { ...action, n: ++last } : action;
 		});
-	return fc.sample(body(3), { seed, numRuns: count }).map(numbered);
+	return (await fc.sample(body(3), { seed, numRuns: count })).map(numbered);
 }
 
 /** The numbers that a script leaves behind; `undefined` if it fails. */

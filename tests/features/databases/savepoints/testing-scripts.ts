@@ -20,7 +20,7 @@ const CALLERS = 8;
  * a check of their effects, which passes once events, jobs and sagas have been processed.
  */
 export async function runScripts(world: World, count: number): Promise<() => Promise<void>> {
-	const scripts = scriptsOf(7, count);
+	const scripts = await scriptsOf(7, count);
 	const queue = scripts.entries();
 	const caller = async (): Promise<void> => {
 		for (const [index, script] of queue) {

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { test } from 'node:test';
 import { postgres } from '@flotilla/postgres';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { isFlotillaError } from 'flotilla';
 import type { SqlSession } from 'flotilla/engine';
 import pg from 'pg';
@@ -239,7 +239,7 @@ test('generated programs over generated schemas give the same responses and rows
 	timeout: 3_600_000,
 }, async () => {
 	let shared = 0;
-	const property = fc.asyncProperty(
+	const property = fc.property(
 		fc.noBias(fc.tuple(tableChoice, tableChoice, programs)),
 		async ([first, second, all]) => {
 			shared += await compare([plain, first, second], all);

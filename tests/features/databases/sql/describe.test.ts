@@ -1,7 +1,7 @@
 // Compares the one reader of SQL with PostgreSQL's parser. It may fail to understand a statement, but never misread one.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { codeOf, describe, tokenize } from 'flotilla/engine';
 import { scanSync } from 'libpg-query';
 import { generatedStatements } from './generated-statements.ts';
@@ -42,9 +42,9 @@ test('each statement of the repository is read as PostgreSQL reads it, and those
 	);
 });
 
-test('generated statements are read as PostgreSQL reads them', () => {
+test('generated statements are read as PostgreSQL reads them', async () => {
 	const results: (boolean | undefined)[] = [];
-	fc.assert(
+	await fc.assert(
 		fc.property(generatedStatements, (text) => void results.push(compare(text))),
 		{ numRuns },
 	);
@@ -52,7 +52,7 @@ test('generated statements are read as PostgreSQL reads them', () => {
 	assert.ok(understood > numRuns / 2, `${understood} of ${numRuns} were valid and understood`);
 });
 
-test('a statement with tokens added, replaced or removed is not misread', () => {
+test('a statement with tokens added, replaced or removed is not misread', async () => {
 	const pieces = (text: string) =>
 		codeOf(text, 'postgres').map(({ start, end }) => text.slice(start, end));
 	const original = fc.oneof(
@@ -74,10 +74,10 @@ test('a statement with tokens added, replaced or removed is not misread', () => 
 			}
 		},
 	);
-	fc.assert(property, { numRuns: numRuns / 2 });
+	await fc.assert(property, { numRuns: numRuns / 2 });
 });
 
-test('the tokens of any text begin where those of PostgreSQL do', () => {
+test('the tokens of any text begin where those of PostgreSQL do', async () => {
 	const piece = fc.constantFrom(
 		..."' ' \" $ $$ $a$ \\ -- /* */ \n \r e E x b a 1 . .. + - * / < = > @ : ; ( ? `".split(' '),
 		' ',
@@ -95,7 +95,7 @@ test('the tokens of any text begin where those of PostgreSQL do', () => {
 			expected,
 		);
 	});
-	fc.assert(property, { numRuns: numRuns * 5 });
+	await fc.assert(property, { numRuns: numRuns * 5 });
 });
 
 test('a statement of any depth or length is read without an overflow', () => {

@@ -1,5 +1,5 @@
 // Generates SQL from a grammar. Its strings, names and comments look like code.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 /** `<rule>` stands for one form of that rule. The first form of each rule ends the recursion soonest. */
 const GRAMMAR: Readonly<Record<string, readonly string[]>> = {
@@ -126,10 +126,11 @@ const GRAMMAR: Readonly<Record<string, readonly string[]>> = {
 const GAPS = [' ', ' ', ' ', ' ', '\n', " /* ' /* now() */ , */ ", ' -- $$ now()\r', '/**/'];
 const DEPTH_MAX = 6;
 
-const choices = fc.infiniteStream(fc.noBias(fc.nat()));
+const choices = fc.iterator(fc.noBias(fc.nat()), { minLength: Infinity });
 
 export const generatedStatements: fc.Arbitrary<string> = choices.map((stream) => {
-	const pick = <T>(items: readonly T[]): T => items[stream.next().value % items.length] as T;
+	const pick = <T>(items: readonly T[]): T =>
+		items[Number(stream.next().value) % items.length] as T;
 	const expand = (form: string, depth: number): string =>
 		form.replaceAll(/<(\w+)>/g, (_, rule: string) => {
 			const forms = GRAMMAR[rule] as readonly string[];

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { ReadWriteStep, ReadWriteTransaction } from '../transaction.ts';
 import { checkIsolation, ISOLATION_LEVELS, type IsolationLevel } from './check-isolation.ts';
 import { isAllowed } from './testing-axioms.ts';
@@ -98,14 +98,14 @@ const arbitraryHistory = fc
 		);
 	});
 
-test('serializable is what some serial order explains', () => {
+test('serializable is what some serial order explains', async () => {
 	let violations = 0;
 	const property = fc.property(arbitraryHistory, (history) => {
 		const expected = isSerializable(history);
 		assert.equal(checkIsolation(history, 'serializable').verdict, expected ? 'ok' : 'violation');
 		if (!expected) violations++;
 	});
-	fc.assert(property, { numRuns: 3_000, seed: 1 });
+	await fc.assert(property, { numRuns: 3_000, seed: 1 });
 	assert.ok(violations > 300, `${violations} violations`);
 });
 
@@ -136,19 +136,19 @@ const plainHistory = fc
 	});
 
 for (const level of ISOLATION_LEVELS) {
-	test(`${level} is what some commit order explains by the axioms`, () => {
+	test(`${level} is what some commit order explains by the axioms`, async () => {
 		const seen = { ok: 0, violation: 0, unknown: 0 };
 		const property = fc.property(plainHistory, (history) => {
 			const { verdict } = checkIsolation(history, level);
 			seen[verdict]++;
 			assert.equal(verdict, isAllowed(history, level) ? 'ok' : 'violation');
 		});
-		fc.assert(property, { numRuns: 2_000, seed: 3 });
+		await fc.assert(property, { numRuns: 2_000, seed: 3 });
 		assert.ok(seen.ok > 200 && seen.violation > 200, JSON.stringify(seen));
 	});
 }
 
-test('what a level allows, every weaker one allows', () => {
+test('what a level allows, every weaker one allows', async () => {
 	const property = fc.property(arbitraryHistory, (history) => {
 		const allowed = ISOLATION_LEVELS.map(
 			(level) => checkIsolation(history, level).verdict === 'ok',
@@ -159,5 +159,5 @@ test('what a level allows, every weaker one allows', () => {
 			JSON.stringify(allowed),
 		);
 	});
-	fc.assert(property, { numRuns: 3_000, seed: 2 });
+	await fc.assert(property, { numRuns: 3_000, seed: 2 });
 });

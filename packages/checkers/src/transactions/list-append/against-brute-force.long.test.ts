@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Element, ListAppendOperation, ListAppendStep } from '../transaction.ts';
 import type { ConsistencyModel } from './anomalies.ts';
 import { checkListAppend } from './check-list-append.ts';
@@ -165,7 +165,7 @@ const CHECKERS: readonly (readonly [
 
 describe('against brute force', () => {
 	for (const [model, isAllowed, order] of CHECKERS) {
-		test(`${model}: the same verdict where a last read shows all lists`, () => {
+		test(`${model}: the same verdict where a last read shows all lists`, async () => {
 			const seen = { ok: 0, violation: 0, unknown: 0 };
 			const property = fc.property(histories, (operations) => {
 				const history = withFinalRead(operations);
@@ -173,11 +173,11 @@ describe('against brute force', () => {
 				seen[verdict]++;
 				assert.equal(verdict, isAllowed(history, order) ? 'ok' : 'violation');
 			});
-			fc.assert(property, { numRuns: 1_000, seed: 1 });
+			await fc.assert(property, { numRuns: 1_000, seed: 1 });
 			assert.ok(seen.ok > 100 && seen.violation > 100, JSON.stringify(seen));
 		});
 
-		test(`${model}: without that read nothing is accused that is allowed`, () => {
+		test(`${model}: without that read nothing is accused that is allowed`, async () => {
 			const seen = { ok: 0, violation: 0, unknown: 0 };
 			let missed = 0;
 			const property = fc.property(histories, (history) => {
@@ -187,7 +187,7 @@ describe('against brute force', () => {
 				if (verdict === 'violation') assert.equal(isRight, false);
 				else if (!isRight) missed++;
 			});
-			fc.assert(property, { numRuns: 1_000, seed: 2 });
+			await fc.assert(property, { numRuns: 1_000, seed: 2 });
 			assert.ok(seen.ok > 100 && seen.violation > 30, JSON.stringify(seen));
 			// The checker cannot find anomalies that no read shows, but those are rare.
 			assert.ok(missed * 10 < seen.violation, `${missed} missed, ${seen.violation} found`);
@@ -201,7 +201,7 @@ describe('against all cycles of the dependencies by their definitions', () => {
 		'read-committed',
 		'parallel-snapshot-isolation',
 	] as const) {
-		test(`${model}: the same verdict where nothing but a cycle can be wrong`, () => {
+		test(`${model}: the same verdict where nothing but a cycle can be wrong`, async () => {
 			const seen = { ok: 0, violation: 0, unknown: 0 };
 			const property = fc.property(completedHistories, (operations) => {
 				const history = withFinalRead(operations);
@@ -210,7 +210,7 @@ describe('against all cycles of the dependencies by their definitions', () => {
 				seen[verdict]++;
 				assert.equal(verdict, hasCycle(history, model) ? 'violation' : 'ok');
 			});
-			fc.assert(property, { numRuns: 2_500, seed: 4 });
+			await fc.assert(property, { numRuns: 2_500, seed: 4 });
 			assert.ok(seen.ok > 150 && seen.violation > 20, JSON.stringify(seen));
 		});
 	}

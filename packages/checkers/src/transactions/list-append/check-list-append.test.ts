@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { ListAppendOperation, ListAppendStep } from '../transaction.ts';
 import type { ConsistencyModel } from './anomalies.ts';
 import { checkListAppend } from './check-list-append.ts';
@@ -112,11 +112,11 @@ const arbitraryPlan = fc.array(
 	{ maxLength: 40 },
 );
 
-test('a serial store is never accused', () => {
+test('a serial store is never accused', async () => {
 	const property = fc.property(arbitraryPlan, (plan) => {
 		assert.equal(anomalyAt('strict-serializable', run(plan, 'serial')), 'ok');
 	});
-	fc.assert(property, { numRuns: 1_000, seed: 1 });
+	await fc.assert(property, { numRuns: 1_000, seed: 1 });
 });
 
 test('a store that forgets acknowledged transactions is caught when somebody could have seen it', () => {

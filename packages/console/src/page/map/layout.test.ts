@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { keyOf, layOut, pathOf, type ServiceMap, stripsOf } from './layout.ts';
 
 const stats = { calls: 1, failed: 0, perSecond: 1, meanMs: 1, p50Ms: 1, p95Ms: 1, p99Ms: 1 };
@@ -17,8 +17,8 @@ const nodes: ServiceMap['nodes'] = names.map((one) => ({
 	instances: 1,
 }));
 
-test('every edge of every map is a line or a strip, whatever the order of the result', () => {
-	fc.assert(
+test('every edge of every map is a line or a strip, whatever the order of the result', async () => {
+	await fc.assert(
 		fc.property(fc.uniqueArray(edge, { selector: keyOf, maxLength: 20, size: 'max' }), (edges) => {
 			const map = { nodes, edges };
 			const layout = layOut(map);

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { FairQueue, type Owner } from './fair-queue.ts';
 
 function queueOf(items: readonly Owner[]): FairQueue<Owner> {
@@ -21,8 +21,8 @@ test('groups take turns, and so do the members of a group', () => {
 	assert.equal(queue.shift(), undefined);
 });
 
-test('no more items leave before a new one than were announced', () => {
-	fc.assert(
+test('no more items leave before a new one than were announced', async () => {
+	await fc.assert(
 		fc.property(fc.array(owner, { maxLength: 60, size: 'max' }), owner, (items, last) => {
 			const queue = queueOf(items);
 			const ahead = queue.ahead(last);

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { z } from 'zod';
 import { contract } from '../contract.ts';
 import { compareLocks } from './changes.ts';
@@ -150,9 +150,9 @@ const sample = versions.chain((pair) =>
 	}),
 );
 
-test('values of one version are taken by the other one where the change counts as compatible', () => {
+test('values of one version are taken by the other one where the change counts as compatible', async () => {
 	let compatible = 0;
-	fc.assert(
+	await fc.assert(
 		fc.property(sample, ({ pair, before, after }) => {
 			const evaluated = (place: 'input' | 'output'): boolean => {
 				const lockOf = (value: z.ZodType) => {

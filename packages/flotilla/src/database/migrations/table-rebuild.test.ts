@@ -3,7 +3,7 @@ import { mkdtempDisposable } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { nodeHost } from '../../node/node-host.ts';
 import { migrate } from './migrate.ts';
 
@@ -70,7 +70,7 @@ test('a rebuild keeps the rows of other tables and their foreign keys, however i
 		action: fc.constantFrom('cascade', 'set null', 'set default', 'restrict', 'no action'),
 		isNew: fc.boolean(),
 	});
-	const property = fc.asyncProperty(spelling, async ({ pragma, name, rebuild, action, isNew }) => {
+	const property = fc.property(spelling, async ({ pragma, name, rebuild, action, isNew }) => {
 		await using shelf = await openShelf();
 		if (!isNew) await shelf.migrate(tables(action));
 		await shelf.migrate(tables(action), pragma + rebuild(name));

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { z } from 'zod';
 import { isFlotillaError } from '../../errors/flotilla-error.ts';
 import { decodeRow } from './row-decoding.ts';
@@ -78,11 +78,11 @@ test('texts are JSON where the schema wants an object or an array, whatever the 
 	assert.throws(() => decodeRow(schema, { ...texts, tags: '{' }), invalid(/tags holds no JSON/));
 });
 
-test('any JSON value comes back as it was written', () => {
+test('any JSON value comes back as it was written', async () => {
 	const schema = z.object({ value: z.json() });
 	// zod drops keys with this name, which could pollute prototypes.
 	const values = fc.jsonValue().filter((value) => !JSON.stringify(value).includes('"__proto__"'));
-	fc.assert(
+	await fc.assert(
 		fc.property(values, (value) => {
 			const written = JSON.parse(JSON.stringify(value));
 			const text = JSON.stringify(value);

@@ -10,8 +10,7 @@ export type RowChanges<Row> = { readonly [Name in Exclude<keyof Row, 'version'>]
 
 /** The end of a change. `row` is the row as it is now; only `changed` has written anything. */
 export type RowChange<Row> =
-	| { readonly outcome: 'changed' | 'stale'; readonly row: Row }
-	| { readonly outcome: 'missing' };
+	{ readonly outcome: 'changed' | 'stale'; readonly row: Row } | { readonly outcome: 'missing' };
 
 /** The rows of a table with optimistic locking (Kung and Robinson, 1981). */
 export interface VersionedRows<Row> {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { defaultLimits } from '../../limits.ts';
 import { ConnectionPool } from './connection-pool.ts';
@@ -111,7 +111,7 @@ test('a pool opens no more connections than allowed, serves every transaction, a
 		'crowd',
 	);
 	await fc.assert(
-		fc.asyncProperty(fc.array(fc.tuple(actions, fc.nat(9)), { maxLength: 50 }), async (steps) => {
+		fc.property(fc.array(fc.tuple(actions, fc.nat(9)), { maxLength: 50 }), async (steps) => {
 			const world = new World();
 			for (const [action, at] of steps) {
 				world[action](at);

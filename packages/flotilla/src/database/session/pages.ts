@@ -35,7 +35,7 @@ export async function* pagesOf(
 		values,
 	});
 	try {
-		for (let count = size; count === size; ) {
+		for (let count = size; count === size;) {
 			// A new template each time: a prepared FETCH would keep the columns of an earlier cursor.
 			const strings = [`fetch ${size} from ${cursor}`];
 			const { rows } = await session.query({ strings, values: [], hasSchema: true });

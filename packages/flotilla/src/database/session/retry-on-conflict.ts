@@ -27,7 +27,7 @@ export async function retryOnConflict<T>(
 	{ database, backoff, isTransient }: ConflictRetryOptions,
 	attempt: (losses: number) => Promise<RunOutcome<T>>,
 ): Promise<T> {
-	for (let losses = 0; ; ) {
+	for (let losses = 0; ;) {
 		const outcome = await attempt(losses);
 		if (outcome.type === 'returned') return outcome.value;
 		if (outcome.type === 'awaited-outside' || !isFlotillaError(outcome.rejection))

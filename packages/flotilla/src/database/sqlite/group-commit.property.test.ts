@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Database } from '../../host/database.ts';
 import { endOfTurn } from '../../node/end-of-turn.ts';
 import { openSqliteWriter } from '../../node/sqlite-connection.ts';
@@ -36,7 +36,7 @@ const script = fc.array(fc.array(work, { minLength: 1, maxLength: 12 }), { maxLe
 
 test('a group does exactly what its transactions would do one after another', async () => {
 	await fc.assert(
-		fc.asyncProperty(script, fc.boolean(), fc.boolean(), async (turns, rerun, deferred) => {
+		fc.property(script, fc.boolean(), fc.boolean(), async (turns, rerun, deferred) => {
 			await using world = openWorld({ deferred, rerun: () => rerun });
 			const model = new Set<number>();
 			for (const turn of turns) {
@@ -50,9 +50,9 @@ test('a group does exactly what its transactions would do one after another', as
 });
 
 test('a transaction that was rejected has left nothing, whichever COMMIT finds no room', async () => {
-	const failures = fc.infiniteStream(fc.boolean());
+	const failures = fc.iterator(fc.boolean(), { minLength: Infinity });
 	await fc.assert(
-		fc.asyncProperty(script, failures, fc.boolean(), async (turns, fails, deferred) => {
+		fc.property(script, failures, fc.boolean(), async (turns, fails, deferred) => {
 			await using world = openWorld({ deferred, commitFails: () => fails.next().value === true });
 			const rows = new Set<number>();
 			for (const turn of turns) {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { SqlStatement } from '../../host/database.ts';
 import { json, list, type Sql, type SqlParameter, sql } from './sql.ts';
 
@@ -91,7 +91,7 @@ test('no JSON that somebody sent passes for a piece of SQL', () => {
 	}
 });
 
-test('however pieces are nested, text and parameters are those of the flat statement', () => {
+test('however pieces are nested, text and parameters are those of the flat statement', async () => {
 	/** A piece is text, a value, or a list of pieces. */
 	const tree = fc.letrec<{ node: string | number | unknown[] }>((tie) => ({
 		node: fc.oneof(
@@ -111,7 +111,7 @@ test('however pieces are nested, text and parameters are those of the flat state
 	};
 	const flatten = (node: unknown): (string | number)[] =>
 		Array.isArray(node) ? node.flatMap(flatten) : [node as string | number];
-	fc.assert(
+	await fc.assert(
 		fc.property(tree, (node) => {
 			const statement = build(node);
 			const flat = flatten(node);

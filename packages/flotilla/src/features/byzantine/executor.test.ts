@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { z } from 'zod';
 import { contract } from '../../contract/contract.ts';
 import { NodeCryptography } from '../../node/cryptography.ts';
@@ -63,7 +63,7 @@ test('a liar can neither take nor push out the idempotency keys of another membe
 	assert.deepEqual(loaded.call('a', 'id'), { output: '2' });
 });
 
-test('no request makes a member throw, or reaches a prototype', () => {
+test('no request makes a member throw, or reaches a prototype', async () => {
 	const { executor, call } = executorOf(count);
 	assert.deepEqual(call('liar', '1', 7), { failure: 'invalid' });
 	assert.deepEqual(call('liar', '2', 'constructor'), { output: '1' });
@@ -78,7 +78,7 @@ test('no request makes a member throw, or reaches a prototype', () => {
 		fc.uint8Array(),
 		request.map((value) => utf8(JSON.stringify(value))),
 	);
-	fc.assert(
+	await fc.assert(
 		fc.property(bytes, (given) => void executor.execute(given, 'liar/client')),
 		{ numRuns: 500 },
 	);

@@ -119,7 +119,7 @@ export class Exchange {
 	async #pull(instance: string, wantsDigests: boolean): Promise<Fields> {
 		const { peers } = this.#parts;
 		const service = this.#service;
-		for (let from = 0; ; ) {
+		for (let from = 0; ;) {
 			const body = JSON.stringify({ service, from, digests: this.store.digests, wantsDigests });
 			const response = fieldsOf(await peers.request({ service, instance }, digestsHandler, body));
 			await this.take(response);
@@ -131,7 +131,7 @@ export class Exchange {
 	/** Sends the shards that differ from its digests to another instance. */
 	async #push(instance: string, digests: Fields): Promise<void> {
 		const service = this.#service;
-		for (let from = 0; from < SHARDS; ) {
+		for (let from = 0; from < SHARDS;) {
 			const { states, next } = await this.store.differing(digests, from);
 			if (states.length === 0) return;
 			const body = JSON.stringify({ service, states });

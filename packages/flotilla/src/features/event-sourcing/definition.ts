@@ -9,8 +9,7 @@ import type { StateChange } from './state-changes.ts';
 
 /** An event of an aggregate: an object schema, alone or with the options that events of contracts have. */
 export type AggregateEvent =
-	| Schema
-	| Pick<EventDefinition, 'data' | 'from' | 'unversioned' | 'personal'>;
+	Schema | Pick<EventDefinition, 'data' | 'from' | 'unversioned' | 'personal'>;
 
 export type AggregateEvents = Readonly<Record<string, AggregateEvent>>;
 

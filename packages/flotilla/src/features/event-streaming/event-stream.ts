@@ -41,7 +41,7 @@ export async function* streamEvents(
 	let cursor = await retryWhileUnavailable(parts, () => markBefore(from, parts));
 	// The cursor also passes events that the consumer does not get. It does not matter if those are lost.
 	const shown = { mark: cursor };
-	for (let isLive = false; ; ) {
+	for (let isLive = false; ;) {
 		// Live streams of different keys share their pages.
 		const request: PageRequest = {
 			...wanted,

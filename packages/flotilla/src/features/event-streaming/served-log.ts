@@ -108,7 +108,7 @@ export class ServedLog {
 			: streamingLimits.longPollMs;
 		// It watches before it reads, so no commit falls between the two.
 		using commits = this.#commits.watch('');
-		for (let attempts = 0; !this.#isClosed; ) {
+		for (let attempts = 0; !this.#isClosed;) {
 			const found = await this.#read(readHead);
 			if ((await isDone(found)) || clock.monotonicMs() >= endMs) return found;
 			// Positions follow a commit within moments, and nothing announces them.

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { QueuedClaim } from '../../host/lock-store.ts';
 import { findDeadlocks } from './deadlock.ts';
 
@@ -31,8 +31,8 @@ function cycleFrom(start: number, wanted: readonly number[]): readonly number[] 
 	return path;
 }
 
-test('each cycle is found once, from its youngest call, in any order of the claims', () => {
-	fc.assert(
+test('each cycle is found once, from its youngest call, in any order of the claims', async () => {
+	await fc.assert(
 		fc.property(fc.array(fc.nat(8), { maxLength: 9 }), (wanted) => {
 			const expected = wanted
 				.map((_, call) => cycleFrom(call, wanted))

@@ -61,7 +61,7 @@ function* rowsOf(connection: SqliteConnection, { name, sql, key }: Table): Gener
 		const select = `select ${row} as flotilla_row, ${place} as flotilla_place from ${quoted(name)}`;
 		return connection.prepare(`${select} ${rest}`).all([]);
 	};
-	for (let where = ''; ; ) {
+	for (let where = ''; ;) {
 		const { count, isLast } = measure(`${where} order by ${order}`);
 		if (count === 0) return;
 		const rest = `${where} order by ${order} limit ${count}`;

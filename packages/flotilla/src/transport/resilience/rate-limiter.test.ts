@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { RateLimiter } from './rate-limiter.ts';
 
 test('a key may be used as often as its rate says, then once each interval', () => {
@@ -19,9 +19,9 @@ test('a key may be used as often as its rate says, then once each interval', () 
 	);
 });
 
-test('no window of a period has more than twice the rate, and waiting for the suggested time suffices', () => {
+test('no window of a period has more than twice the rate, and waiting for the suggested time suffices', async () => {
 	const delays = fc.array(fc.integer({ min: 0, max: 400 }), { minLength: 1, maxLength: 200 });
-	fc.assert(
+	await fc.assert(
 		fc.property(fc.integer({ min: 1, max: 20 }), delays, (count, between) => {
 			const limiter = new RateLimiter({ count, periodMs: 1_000 });
 			const taken: number[] = [];

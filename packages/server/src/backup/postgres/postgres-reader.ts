@@ -104,7 +104,7 @@ export class PostgresReader implements TableReader {
 		await this.#run(
 			`declare flotilla_backup no scroll cursor for select to_json(array[${texts}]::text[])::text as row from only ${this.targetOf(table)}`,
 		);
-		for (let count = 8; count > 0; ) {
+		for (let count = 8; count > 0;) {
 			const lines = (await this.#run(`fetch ${count} from flotilla_backup`)).map(({ row }) =>
 				String(row),
 			);

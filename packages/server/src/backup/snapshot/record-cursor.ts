@@ -25,7 +25,7 @@ export class RecordCursor implements AsyncDisposable {
 			this.#records = this.#open();
 		}
 		this.#serviceIndex = this.#services.indexOf(service);
-		for (let left = count; left > 0; ) {
+		for (let left = count; left > 0;) {
 			const record = await this.#next();
 			if (record === undefined)
 				throw new Error(`The snapshot ends before the rows of ${service}.${table}.`);

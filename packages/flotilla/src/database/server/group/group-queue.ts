@@ -114,7 +114,7 @@ export class GroupQueue {
 		const start = { readOnly: false, isolation, losses };
 		// A prepared transaction holds its locks beyond its turn.
 		const hasLost = losses >= groupLimits.lossesBeforeTurns && preparedAs === undefined;
-		for (let member = first, mayReconnect = true; ; ) {
+		for (let member = first, mayReconnect = true; ;) {
 			const run = () =>
 				pool.use(async (server) => {
 					const connection = new GroupConnection(server, start, ignore);

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { decodeEvent, decodeSubscribe, encodeEvent, encodeSubscribe } from './event-messages.ts';
 
 const json = fc.json().map((text) => JSON.parse(text) as unknown);
@@ -8,7 +8,7 @@ const whole = fc.nat({ max: Number.MAX_SAFE_INTEGER });
 const plain = { noNullPrototype: true } as const;
 const bytesOf = (text: string) => new TextEncoder().encode(text);
 
-test('an event arrives as it was sent, and its data are not read on the way', () => {
+test('an event arrives as it was sent, and its data are not read on the way', async () => {
 	const event = fc.record(
 		{
 			subscriber: fc.string(),
@@ -22,12 +22,12 @@ test('an event arrives as it was sent, and its data are not read on the way', ()
 		},
 		plain,
 	);
-	fc.assert(
+	await fc.assert(
 		fc.property(event, (sent) => assert.deepEqual(decodeEvent(bytesOf(encodeEvent(sent))), sent)),
 	);
 });
 
-test('a subscription arrives as it was sent', () => {
+test('a subscription arrives as it was sent', async () => {
 	const subscription = fc.record(
 		{
 			subscriber: fc.string(),
@@ -37,7 +37,7 @@ test('a subscription arrives as it was sent', () => {
 		},
 		plain,
 	);
-	fc.assert(
+	await fc.assert(
 		fc.property(subscription, (sent) => {
 			assert.deepEqual(decodeSubscribe(bytesOf(encodeSubscribe(sent))), sent);
 		}),

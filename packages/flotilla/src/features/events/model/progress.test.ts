@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { Progress } from './progress.ts';
 
-test('a cursor passes an event only when it and all before it have been seen', () => {
+test('a cursor passes an event only when it and all before it have been seen', async () => {
 	const positions = fc.uniqueArray(fc.integer({ min: 1, max: 60 }), { minLength: 1 });
-	fc.assert(
+	await fc.assert(
 		fc.property(positions, fc.func(fc.nat()), (given, order) => {
 			const wanted = given.toSorted((left, right) => left - right);
 			const progress = new Progress(0);

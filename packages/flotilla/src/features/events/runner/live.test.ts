@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { Cancellation } from '../../../context/cancellation.ts';
 import type { Context } from '../../../context/context.ts';
 import { FlotillaError } from '../../../errors/flotilla-error.ts';
@@ -31,7 +31,7 @@ function open<T>(read: () => Promise<T>) {
 
 test('the last state arrives in every interleaving of reads, commits and the reader', async () => {
 	await fc.assert(
-		fc.asyncProperty(fc.scheduler(), fc.integer({ min: 1, max: 6 }), async (s, commits) => {
+		fc.property(fc.scheduler(), fc.integer({ min: 1, max: 6 }), async (s, commits) => {
 			const turn = () => s.schedule(Promise.resolve());
 			let version = 0;
 			const { signal, values } = open(async () => {

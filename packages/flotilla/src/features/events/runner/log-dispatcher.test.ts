@@ -3,7 +3,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { migrate } from '../../../database/migrations/migrate.ts';
 import { sql } from '../../../database/statements/sql.ts';
 import { FlotillaError } from '../../../errors/flotilla-error.ts';
@@ -31,7 +31,7 @@ test('events arrive in order for each key in spite of failures', async () => {
 	const keys = fc.array(fc.constantFrom('a', 'b', 'c'), { minLength: 1, maxLength: 30 });
 	const failures = fc.array(fc.boolean(), { maxLength: 60 });
 	await fc.assert(
-		fc.asyncProperty(keys, failures, async (given, fails) => {
+		fc.property(keys, failures, async (given, fails) => {
 			await using world = await openWorld({ isHasty: true });
 			const seen: string[] = [];
 			let attempt = 0;

@@ -3,7 +3,7 @@ import { mkdtempDisposable } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { migrate } from '../../../database/migrations/migrate.ts';
 import { nodeHost } from '../../../node/node-host.ts';
 import { appendEvents } from '../store/append.ts';
@@ -122,7 +122,7 @@ test('together or alone, a reader gets the same events, whatever the others want
 	});
 	const readers = fc.array(reader, { minLength: 2, maxLength: 5 });
 	const log = fc.array(fc.tuple(event, key), { minLength: 5, maxLength: 20 });
-	const property = fc.asyncProperty(readers, log, async (given, events) => {
+	const property = fc.property(readers, log, async (given, events) => {
 		await using opened = new AsyncDisposableStack();
 		const { reads, claim, emit, park } = await open(opened);
 		const ranges: ReadRange[] = [];

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Priority } from '../../../context/context.ts';
 import type { LaneOptions } from '../../../contract/definition.ts';
 import type { Job } from './job.ts';
@@ -71,12 +71,12 @@ test('a job that is announced during a claim is not forgotten, even before the p
 	}
 });
 
-test('whatever comes and ends, the slots hold, and no lane with jobs stalls', () => {
+test('whatever comes and ends, the slots hold, and no lane with jobs stalls', async () => {
 	const lines = fc.record({
 		operation: fc.constantFrom('a', 'b', 'c', 'single'),
 		priority: fc.constantFrom<Priority>('normal', 'background'),
 	});
-	fc.assert(
+	await fc.assert(
 		fc.property(fc.array(fc.oneof(lines, fc.nat(20)), { maxLength: 100, size: 'max' }), (steps) => {
 			const lanes = newLanes();
 			const running: Line[] = [];

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { parseCron } from './cron.ts';
 import { timesOf } from './timing.ts';
 
@@ -10,7 +10,7 @@ const minuteMs = 60_000;
 function times(cron: string, timeZone: string, after: string, count: number): readonly string[] {
 	const next = timesOf({ cron, timeZone });
 	const found: number[] = [];
-	for (let atMs = Date.parse(after); found.length < count; ) {
+	for (let atMs = Date.parse(after); found.length < count;) {
 		atMs = next(atMs);
 		found.push(atMs);
 	}
@@ -167,7 +167,7 @@ function byLooking(
 	return found;
 }
 
-test('the times are those that a watcher of the wall clock would find', () => {
+test('the times are those that a watcher of the wall clock would find', async () => {
 	const turns = fc.constantFrom(
 		...[
 			['Europe/Berlin', '2026-03-29T01:00Z'],
@@ -185,7 +185,7 @@ test('the times are those that a watcher of the wall clock would find', () => {
 	const minutes = fc.constantFrom('0', '30', '*/20', '7,15,45', '*');
 	const hours = fc.constantFrom('*', '0', '1', '2', '3', '*/2', '0-3', '23');
 	const days = fc.constantFrom('* * *', '* * sun', '4,25,29 * *', '* * sat', '* apr,oct *');
-	fc.assert(
+	await fc.assert(
 		fc.property(
 			turns,
 			minutes,

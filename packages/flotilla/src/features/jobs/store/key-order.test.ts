@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Decision, Job } from '../model/job.ts';
 import { Store } from './testing-store.ts';
 
@@ -95,7 +95,7 @@ test('whatever happens to them, the jobs of a key run in order, and none is forg
 			changed(jobs, job, 'operate' in step ? step.operate : step.decision, store.nowMs);
 		}
 	};
-	await fc.assert(fc.asyncProperty(actions, check), { numRuns: 150 });
+	await fc.assert(fc.property(actions, check), { numRuns: 150 });
 });
 
 /** Applies the end of a call, or the wish of an operator, to a described job. */

@@ -97,7 +97,7 @@ export class Store {
 	/** The jobs that may run now, in the order of their ids. They stay unclaimed. */
 	async due(): Promise<readonly Job[]> {
 		const jobs: Job[] = [];
-		for (let isEmpty = false; !isEmpty; ) {
+		for (let isEmpty = false; !isEmpty;) {
 			const claim = await this.claim();
 			jobs.push(...claim.jobs);
 			isEmpty = claim.rest === undefined;

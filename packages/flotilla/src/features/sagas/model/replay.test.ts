@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { ManualClock } from '../../../call/testing-manual-clock.ts';
 import { DeclaredError } from '../../../contract/declared-error.ts';
 import { defaultLimits } from '../../../limits.ts';
@@ -192,7 +192,7 @@ async function follow(
 
 test('the code learns the same results in the same order, however often it runs again', async () => {
 	await fc.assert(
-		fc.asyncProperty(plan, fc.integer(), async (plan, seed) => {
+		fc.property(plan, fc.integer(), async (plan, seed) => {
 			const world = new World(seed);
 			let isRunning = true;
 			const running = (async () => {

@@ -10,7 +10,7 @@ import type { Migration } from './migration.ts';
 
 /** Found by their text, so that a new feature needs no entry here. */
 async function platformScripts(): Promise<readonly string[]> {
-	const modules = globSync(join(import.meta.dirname, '../{features,work}/**/*.ts'))
+	const modules = globSync(join(import.meta.dirname, '../../{features,work}/**/*.ts'))
 		.filter((path) => !path.endsWith('.test.ts'))
 		.filter((path) =>
 			/export const \w+: (?:readonly )?Migration\b/.test(readFileSync(path, 'utf8')),

@@ -9,7 +9,7 @@ const EXCEPTIONS = ['flotilla_jobs_by_key', 'flotilla_leases_by_lock', 'flotilla
 const BLOCKING_BUILD = /create (?:unique )?index (?:if not exists )?(\w+)\s+on (\w+)/g;
 
 test('a migration of the platform builds an index concurrently, unless it creates the table', () => {
-	const blocking = globSync(join(import.meta.dirname, '../{features,work}/**/*.ts'))
+	const blocking = globSync(join(import.meta.dirname, '../../{features,work}/**/*.ts'))
 		.filter((path) => !path.endsWith('.test.ts'))
 		.flatMap((path) => readFileSync(path, 'utf8').split('`'))
 		.flatMap((script) =>

@@ -17,7 +17,7 @@ export const groupBugs: readonly Mutant[] = [
 	{
 		name: 'group: rows of an undone member are written',
 		story: 'A function that was rolled back has not got as far as its events and its record.',
-		file: `${server}/deferred-rows.ts`,
+		file: 'packages/flotilla/src/database/server/deferred-rows.ts',
 		changes: [['this.#entries.length = entries;', '']],
 		simulations: tallies,
 	},

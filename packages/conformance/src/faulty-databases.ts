@@ -34,7 +34,8 @@ export class FaultyDatabases implements Databases {
 		return {
 			name: database.name,
 			dialect: database.dialect,
-			shared: database.shared,
+			kind: database.kind,
+			isSingleSession: database.isSingleSession,
 			// Only transactions of the platform use this isolation.
 			transaction: (work, isolation) =>
 				isolation === 'read-committed'

@@ -363,7 +363,7 @@ function watched(database: Database): Database {
 	return {
 		name: database.name,
 		dialect: database.dialect,
-		shared: database.shared,
+		kind: database.kind,
 		transaction: () => Promise.reject(new Error('a transaction was begun')),
 		prepare: () => Promise.reject(new Error('a transaction was prepared')),
 		decide: () => Promise.reject(new Error('a transaction was decided')),

@@ -143,7 +143,7 @@ function withDecisions(
 			const delegate: Database = {
 				name,
 				dialect: database.dialect,
-				shared: database.shared,
+				kind: database.kind,
 				transaction: (work, isolation) => database.transaction(work, isolation),
 				snapshot: (work, isolation) => database.snapshot(work, isolation),
 				exclusive: (work) => database.exclusive(work),

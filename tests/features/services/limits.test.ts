@@ -66,7 +66,7 @@ async function reachesTheEngine(bench: Bench, value: number, name: keyof Limits)
 /** SQLite files that claim to be shared, so that their services use leases. */
 const sharedDatabases: Databases = {
 	open: async (service, options) =>
-		Object.assign(await nodeHost().databases.open(service, options), { shared: true }),
+		Object.assign(await nodeHost().databases.open(service, options), { kind: 'server' }),
 };
 
 type Check = (bench: Bench, value: number, name: keyof Limits) => Promise<void>;

@@ -39,7 +39,8 @@ export class SingleSession implements AsyncDisposable {
 			name,
 			dialect: database.dialect,
 			// Services take the same paths as on a server.
-			shared: true,
+			kind: 'server',
+			isSingleSession: true,
 			transaction: (work, isolation) => patiently(() => database.transaction(work, isolation)),
 			snapshot: (work, isolation) => patiently(() => database.snapshot(work, isolation)),
 			exclusive: (work) => patiently(() => database.exclusive(work)),

@@ -28,7 +28,7 @@ export interface LocalProcess {
 	/** The names of the services that run here or in a process that the transport can reach. */
 	readonly expected: readonly string[];
 	/** By name of the service. */
-	readonly databases: ReadonlyMap<string, Pick<Database, 'shared'>>;
+	readonly databases: ReadonlyMap<string, Pick<Database, 'kind'>>;
 	readonly telemetry: Telemetry;
 }
 
@@ -96,7 +96,7 @@ export class LocalRoute implements Route {
 		if (scope === 'process') return [{ id: `${app}@${instance}`, isShared: false }];
 		return administration.services().map((service) => {
 			// Two processes with embedded databases have different data, even for the same service.
-			const isShared = databases.get(service)?.shared ?? true;
+			const isShared = databases.get(service)?.kind !== 'embedded';
 			return { id: `${app}/${service}${isShared ? '' : `@${instance}`}`, service, isShared };
 		});
 	}

@@ -17,8 +17,9 @@ export interface Database {
 	/** The name of the service. */
 	readonly name: string;
 	readonly dialect: Dialect;
-	/** Whether several processes may open it at the same time. */
-	readonly shared: boolean;
+	readonly kind: DatabaseKind;
+	/** Whether a server runs inside this process with one session for all its services, as PGlite does. Default: `false`. */
+	readonly isSingleSession?: boolean | undefined;
 	/** A copy for `causal` and `eventual` reads; absent if there is none, so that all reads are strong. */
 	readonly replica?: ReadReplica | undefined;
 	/**
@@ -111,6 +112,16 @@ export interface Database {
 	/** Rejects new transactions, waits for running ones, and closes. Idempotent. */
 	close(): Promise<void>;
 }
+
+/**
+ * Who else can change a database, and whose clock counts. Code that depends on the engine asks for the kind. An optional member
+ * of `Database` says only whether that member can be used.
+ *
+ * - `embedded`: only this process has it open, and it has the clock of this process.
+ * - `server`: several processes connect to one server, and use its clock.
+ * - `replicated`: each process has a copy, and they agree on the order of commits and on the time.
+ */
+export type DatabaseKind = 'embedded' | 'server' | 'replicated';
 
 export interface ExclusiveOptions {
 	/** Whether SQLite neither checks foreign keys nor runs their actions, as a table rebuild needs. PostgreSQL ignores it. */

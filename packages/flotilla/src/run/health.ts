@@ -60,7 +60,7 @@ export class HealthCheck {
 	async #run(): Promise<Health> {
 		const { host, databases, peers, services } = this.#parts;
 		// All embedded databases are in the data directory, so one probe of its disk serves them all.
-		const embedded = databases.values().find(({ shared }) => !shared);
+		const embedded = databases.values().find(({ kind }) => kind === 'embedded');
 		const disk = embedded && this.#fillDisk(embedded.name);
 		const [own, others] = await Promise.all([
 			Promise.all([...databases.values()].map((database) => this.#databaseHealth(database, disk))),
@@ -82,7 +82,7 @@ export class HealthCheck {
 		const read = (database.reserved ?? database).snapshot((session) =>
 			session.query(sql`select 1`),
 		);
-		const checks = database.shared ? [read] : [read, disk];
+		const checks = database.kind !== 'embedded' ? [read] : [read, disk];
 		// A write may have to wait for others: a busy database is no broken one.
 		const [state, written] = await Promise.all([
 			this.#part(`database ${database.name}`, Promise.all(checks)),

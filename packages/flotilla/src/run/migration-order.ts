@@ -37,7 +37,10 @@ export async function neighboursAmong<T extends PlannedDatabase>(
 ): Promise<readonly (readonly T[])[]> {
 	const mayRefer = (group: readonly T[]): boolean =>
 		group.length > 1 && group.some(({ plan }) => plan.declaration?.dialect === 'postgres');
-	const onServer = plans.filter(({ database }) => database.openSession !== undefined);
+	const onServer = plans.filter(
+		({ database: { kind, dialect, isSingleSession } }) =>
+			kind === 'server' && dialect === 'postgres' && !isSingleSession,
+	);
 	if (!mayRefer(onServer)) return [];
 	const query = sql`select concat_ws('/', extract(epoch from pg_postmaster_start_time()), current_database()) as id`;
 	const ids = new Map<T, unknown>();

@@ -531,7 +531,7 @@ function delegate(database: Database, parts: Partial<Database>): Database {
 	return {
 		name: database.name,
 		dialect: database.dialect,
-		shared: database.shared,
+		kind: database.kind,
 		transaction: (work) => database.transaction(work),
 		snapshot: (work) => database.snapshot(work),
 		prepare: (id, work) => database.prepare(id, work),

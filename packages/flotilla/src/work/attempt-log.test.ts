@@ -15,9 +15,9 @@ import { Quarantine } from './quarantine.ts';
 /**
  * A database on which processes start one after another. A process that is not closed has crashed.
  *
- * @param shared Whether the database has the clock that counts, as a server does.
+ * @param kind A server has the clock that counts.
  */
-async function open(opened: AsyncDisposableStack, { shared = false } = {}) {
+async function open(opened: AsyncDisposableStack, kind: Database['kind'] = 'embedded') {
 	const host = nodeHost();
 	const { path: directory } = opened.use(await mkdtempDisposable(join(tmpdir(), 'attempts-')));
 	const real = await host.databases.open('worker', { directory });
@@ -36,7 +36,7 @@ async function open(opened: AsyncDisposableStack, { shared = false } = {}) {
 	const start = () => {
 		const clock = new ManualClock();
 		const log = new AttemptLog({
-			database: { transaction, shared, dialect: real.dialect },
+			database: { transaction, kind, dialect: real.dialect },
 			host: { clock, random: host.random },
 			quarantine: new Quarantine(clock),
 			maxCrashes: 3,
@@ -141,7 +141,7 @@ test('the record of a running process is waited for only a minute, and never cou
 
 test('a process whose clock is far ahead still waits for the attempt of another', async () => {
 	await using opened = new AsyncDisposableStack();
-	const { start } = await open(opened, { shared: true });
+	const { start } = await open(opened, 'server');
 	await hang(start().log, 'event');
 	const { log, clock } = start();
 	clock.advance(3_600_000);

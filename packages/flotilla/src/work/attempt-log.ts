@@ -18,7 +18,7 @@ import type { Quarantine } from './quarantine.ts';
 import { crashDelayMs, notStarted } from './retry-policy.ts';
 
 export interface AttemptLogParts {
-	readonly database: Pick<Database, 'transaction' | 'shared' | 'dialect' | 'nowMs'>;
+	readonly database: Pick<Database, 'transaction' | 'kind' | 'dialect' | 'nowMs'>;
 	readonly host: Pick<Host, 'clock' | 'random' | 'onState'>;
 	readonly quarantine: Quarantine;
 	/** The number of crashes after which work has failed. */

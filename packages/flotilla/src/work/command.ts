@@ -56,8 +56,10 @@ export class CommandRunner {
 		this.#versions = versions;
 		this.#unit = unit;
 		this.#host = host;
-		this.deferredResults = new DeferredResults(host.clock, unit.database.shared, (key) =>
-			unit.find(key),
+		this.deferredResults = new DeferredResults(
+			host.clock,
+			unit.database.kind !== 'embedded',
+			(key) => unit.find(key),
 		);
 	}
 

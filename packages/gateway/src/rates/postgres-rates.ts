@@ -93,7 +93,7 @@ export class PostgresRates implements SharedRates {
 	async #open(): Promise<Database> {
 		const database = await this.#databases.open(NAME, { directory: '' });
 		try {
-			if (database.dialect !== 'postgres' || !database.shared) {
+			if (database.dialect !== 'postgres' || database.kind === 'embedded') {
 				const message = 'The option rateStore must be postgres({ url }) or redis({ url }).';
 				throw new FlotillaError('FLOTILLA_CONFIGURATION', message);
 			}

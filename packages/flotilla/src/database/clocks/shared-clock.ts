@@ -10,12 +10,11 @@ const sqliteNow = sql`cast(round(unixepoch('now', 'subsec') * 1000) as integer)`
  * clocks, so they all use that of its server, or of its members.
  */
 export function sharedNow(
-	database: Pick<Database, 'shared' | 'dialect' | 'nowMs'>,
+	database: Pick<Database, 'kind' | 'dialect' | 'nowMs'>,
 	clock: Clock,
 ): Sql {
-	if (database.nowMs !== undefined) return sql`${database.nowMs()}`;
-	if (!database.shared) return sql`${clock.wallMs()}`;
-	return serverNow(database.dialect);
+	if (database.kind === 'server') return serverNow(database.dialect);
+	return sql`${database.nowMs?.() ?? clock.wallMs()}`;
 }
 
 /** The current time by the clock of a database server. */

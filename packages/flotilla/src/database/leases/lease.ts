@@ -77,7 +77,7 @@ function leaseOf(
 	{ database, host, instance, limits: { leaseMs } }: TaskLeaseParts,
 	kind: Pick<LeaseParts, 'isBusy' | 'isPrivate'>,
 ): Lease | undefined {
-	if (!database.shared) return undefined;
+	if (database.kind === 'embedded') return undefined;
 	// A restarted process is another holder, even if it keeps its name.
 	const holder = `${instance}/${uuidV7(host.clock, host.random)}`;
 	return new Lease({ database, clock: host.clock, name, holder, leaseMs, ...kind });

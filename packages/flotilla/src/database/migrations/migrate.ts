@@ -80,7 +80,7 @@ export async function checkMigrations(
 	const pending = await pendingSteps(target);
 	if (plan.isManagedElsewhere) await checkManagedSchema(database, plan);
 	const baselined = await findBaselined(target);
-	const isOnServer = database.shared && database.nowMs === undefined;
+	const isOnServer = database.kind === 'server';
 	const summaries = pending.map((step) => ({
 		database: database.name,
 		name: step.name,
@@ -180,7 +180,9 @@ async function applyInTransactions(
 		async (session) => {
 			const next = await applyPending(session, { ...target, foreignKeys }, waits, clock);
 			others = applyRest();
-			await (database.shared && rest.length > 0 ? waits.holdLocks(database, others) : others);
+			await (database.kind !== 'embedded' && rest.length > 0
+				? waits.holdLocks(database, others)
+				: others);
 			return next;
 		},
 		{ withoutForeignKeys: !foreignKeys.isEnforced },

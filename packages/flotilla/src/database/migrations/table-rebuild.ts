@@ -90,7 +90,7 @@ function rebuildingScript(
 		const later = statements.slice(at + 1);
 		const next = later.find((one) => [one.dropped, one.renamed?.from].includes(renamed.to));
 		if (next?.dropped === undefined) return text;
-		if (database.nowMs === undefined)
+		if (database.kind !== 'replicated')
 			return `pragma legacy_alter_table = on; ${text} pragma legacy_alter_table = off;`;
 		const message = `on a replicated database, foreign keys would follow '${renamed.from}' to '${renamed.to}', which is dropped. Create the copy under another name, drop '${renamed.from}', and rename the copy.`;
 		throw new FlotillaError('FLOTILLA_DATABASE_STATEMENT', message);

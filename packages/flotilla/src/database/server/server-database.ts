@@ -83,7 +83,7 @@ export interface ServerDatabaseOptions {
 export class ServerDatabase implements Database {
 	readonly name: string;
 	readonly dialect: Dialect;
-	readonly shared: boolean = true;
+	readonly kind = 'server';
 	readonly reserved: Transactions | undefined;
 	readonly continuity: Continuity;
 	readonly #options: ServerDatabaseOptions;

@@ -72,7 +72,7 @@ export interface EmbeddedDatabases extends Databases {
 export class SqliteDatabase implements Database {
 	readonly name: string;
 	readonly dialect: Dialect = 'sqlite';
-	readonly shared: boolean = false;
+	readonly kind = 'embedded';
 	readonly #options: SqliteDatabaseOptions;
 	readonly #writerTurns: ConnectionQueue;
 	readonly #readerTurns: ConnectionQueue;

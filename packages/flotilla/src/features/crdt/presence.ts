@@ -37,7 +37,7 @@ export class Presence {
 	static of(parts: FeatureParts, service: string, writer: string): Presence | undefined {
 		const units = [parts.units.get(service), ...parts.units.values()];
 		// Replicated databases have their own clock, and always a transport.
-		const unit = units.find((one) => one?.database.shared && one.database.nowMs === undefined);
+		const unit = units.find((one) => one?.database.kind === 'server');
 		const holder = parts.peers.instances === undefined ? writer : connected;
 		return unit && new Presence(parts, { service, database: unit.database, holder });
 	}

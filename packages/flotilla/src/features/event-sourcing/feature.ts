@@ -61,7 +61,7 @@ class EventSourcing implements FeatureInstance {
 					cache,
 					ids,
 					service: contract.name,
-					isShared: unit.database.shared,
+					isShared: unit.database.kind !== 'embedded',
 					transactionBytes: unit.database.transactionBytes,
 					limits: unit.limits,
 				}),
@@ -107,7 +107,7 @@ class EventSourcing implements FeatureInstance {
 					'read-committed',
 				);
 				if (error === undefined) continue;
-				if (!database.shared) throw error;
+				if (database.kind === 'embedded') throw error;
 				telemetry.log('warn', error.message, { service: database.name });
 			}
 		}

@@ -7,11 +7,11 @@ import { formatLimits } from '../../host/format-limits.ts';
 import type { Host } from '../../host/host.ts';
 import type { Service } from '../../service/service.ts';
 import type { UnitOfWork } from '../../work/unit-of-work.ts';
-import { ChangeSignal, isCommitMessage } from '../events/runner/change-signal.ts';
-import { isSameMark, type Mark } from '../events/model/epochs.ts';
 import { eventLimits } from '../events/limits.ts';
-import { holdLog, lastDelivered } from '../events/store/readers.ts';
+import { isSameMark, type Mark } from '../events/model/epochs.ts';
 import { latest } from '../events/model/token.ts';
+import { ChangeSignal, isCommitMessage } from '../events/runner/change-signal.ts';
+import { holdLog, lastDelivered } from '../events/store/readers.ts';
 import { streamingLimits } from './limits.ts';
 import { type Page, type PageRequest, readPage } from './log-pages.ts';
 import { type Head, positionBeforeTime, positionOfEvent, readHead } from './log-positions.ts';
@@ -103,9 +103,10 @@ export class ServedLog {
 		const { clock } = this.#host;
 		const endMs = clock.monotonicMs() + streamingLimits.longPollMs;
 		// Only the commits of other processes can go unnoticed.
-		const pollMs = this.#database.shared
-			? databaseLimits.pollIntervalMs
-			: streamingLimits.longPollMs;
+		const pollMs =
+			this.#database.kind !== 'embedded'
+				? databaseLimits.pollIntervalMs
+				: streamingLimits.longPollMs;
 		// It watches before it reads, so no commit falls between the two.
 		using commits = this.#commits.watch('');
 		for (let attempts = 0; !this.#isClosed;) {

@@ -17,10 +17,7 @@ import { checkingPeer, type PeerHandler } from '../../transport/handlers.ts';
 import type { Peer } from '../../transport/incoming-request.ts';
 import { callingContext, requireDatabase } from '../../work/calling-context.ts';
 import type { UnitOfWork } from '../../work/unit-of-work.ts';
-import { Announcements } from './runner/announcements.ts';
-import { Broadcaster } from './runner/broadcaster.ts';
-import { Emitter } from './runner/emitter.ts';
-import { revealingTo } from './runner/erasing-subscriber.ts';
+import { eventLimits } from './limits.ts';
 import { checkErasure, meetsErasures } from './model/erasure-rules.ts';
 import {
 	decodeEvent,
@@ -29,19 +26,26 @@ import {
 	encodeSubscribe,
 	type SubscribeMessage,
 } from './model/event-messages.ts';
+import { checkStillServed, convertingFor, subscriptionFor } from './model/major-versions.ts';
+import { findUnreadable } from './model/stored-data.ts';
+import { Announcements } from './runner/announcements.ts';
+import { Broadcaster } from './runner/broadcaster.ts';
+import { Emitter } from './runner/emitter.ts';
+import { revealingTo } from './runner/erasing-subscriber.ts';
+import { live } from './runner/live.ts';
+import { LogDispatcher } from './runner/log-dispatcher.ts';
+import type { Subscriber } from './runner/reader-queue.ts';
+import { type Subscription, subscriptionsOf } from './runner/subscriber.ts';
 import { expectSubscriptions, keepUnknown } from './store/expected-subscriptions.ts';
 import { mentionsMigration } from './store/identity-migration.ts';
-import { eventLimits } from './limits.ts';
-import { live } from './runner/live.ts';
 import type { StoredEvent } from './store/log.ts';
-import { LogDispatcher } from './runner/log-dispatcher.ts';
-import { checkStillServed, convertingFor, subscriptionFor } from './model/major-versions.ts';
 import { messagingMigrations } from './store/migrations.ts';
-import type { Subscriber } from './runner/reader-queue.ts';
-import { listReaders, type Subscription as ReaderSubscription, renewReader } from './store/readers.ts';
+import {
+	listReaders,
+	type Subscription as ReaderSubscription,
+	renewReader,
+} from './store/readers.ts';
 import { checkSchemaVersions } from './store/schema-versions.ts';
-import { findUnreadable } from './model/stored-data.ts';
-import { type Subscription, subscriptionsOf } from './runner/subscriber.ts';
 
 /** The messaging feature: `t.emit`, subscribers, live queries. */
 export const events: Feature = feature({
@@ -206,7 +210,7 @@ class Messaging implements FeatureInstance {
 		await checkSchemaVersions(stored, { database, telemetry, code: 'FLOTILLA_EVENT_UNREADABLE' });
 		const reason = await findUnreadable(separateReads(database), contract);
 		if (reason === undefined) return;
-		if (!database.shared) throw new FlotillaError('FLOTILLA_EVENT_UNREADABLE', reason);
+		if (database.kind === 'embedded') throw new FlotillaError('FLOTILLA_EVENT_UNREADABLE', reason);
 		telemetry.log('warn', reason, { service: contract.name });
 	}
 

@@ -120,7 +120,7 @@ class Jobs implements FeatureInstance {
 	async #checkJobs(service: string, { database, commands }: Queue): Promise<void> {
 		const reason = await database.snapshot((session) => findUnreadable(session, service, commands));
 		if (reason === undefined) return;
-		if (!database.shared) throw new FlotillaError('FLOTILLA_JOB_UNREADABLE', reason);
+		if (database.kind === 'embedded') throw new FlotillaError('FLOTILLA_JOB_UNREADABLE', reason);
 		this.#parts.telemetry.log('warn', reason, { service });
 	}
 

@@ -114,7 +114,7 @@ export class SqlLocks implements LockQueues {
 
 	/** An embedded database has one process, so the claims from before its start are dead. */
 	async #clear(): Promise<void> {
-		if (this.#database.shared) return;
+		if (this.#database.kind !== 'embedded') return;
 		const all = sql`delete from flotilla_leases where lock_name is not null`;
 		this.#cleared ??= changeGrant(this.#database, all).catch((error: unknown) => {
 			this.#cleared = undefined;

@@ -104,7 +104,7 @@ export class ServiceProjections {
 
 	/** Waits until each projection that another version has built is built again, so that a rolling deploy keeps its instances so long. */
 	async ready(): Promise<void> {
-		if (!this.store.database.shared) return;
+		if (this.store.database.kind === 'embedded') return;
 		using moved = this.#moves.watch();
 		while (!this.#isClosed) {
 			const all = await this.store.list().catch(() => undefined);

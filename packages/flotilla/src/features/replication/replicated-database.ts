@@ -24,7 +24,7 @@ import type { Store } from './store.ts';
 export class ReplicatedDatabase implements Database {
 	readonly name: string;
 	readonly dialect: Dialect = 'sqlite';
-	readonly shared: boolean = true;
+	readonly kind = 'replicated';
 	readonly transactionBytes: number = replicationLimits.changesBytes;
 	readonly replica: ReadReplica;
 	readonly #group: Group;

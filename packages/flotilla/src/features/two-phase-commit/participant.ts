@@ -108,7 +108,8 @@ export class Participant {
 	#schedule(): void {
 		if (!this.#doubts.isEmpty) this.#task.wakeIn(this.#doubts.nextDueInMs(this.#nowMs));
 		// In an embedded database, no other process can leave a transaction.
-		else if (this.#parts.unit.database.shared) this.#task.wakeIn(commitLimits.recoveryIntervalMs);
+		else if (this.#parts.unit.database.kind !== 'embedded')
+			this.#task.wakeIn(commitLimits.recoveryIntervalMs);
 	}
 
 	async #recover(): Promise<void> {

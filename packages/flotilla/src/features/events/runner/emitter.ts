@@ -6,6 +6,11 @@ import type { Host } from '../../../host/host.ts';
 import type { Telemetry } from '../../../telemetry/telemetry.ts';
 import type { TransactionPart, TransactionRun } from '../../../work/transaction-part.ts';
 import type { UnitOfWork } from '../../../work/unit-of-work.ts';
+import type { Emitting } from '../model/major-versions.ts';
+import { latest, tokenText } from '../model/token.ts';
+import { Mentions } from '../store/mentions.ts';
+import { personIds } from '../store/persons.ts';
+import { readersMessage } from '../store/readers.ts';
 import { AwaitedOutcomes } from './awaited-outcomes.ts';
 import type { Broadcaster } from './broadcaster.ts';
 import { ChangeSignal, commitMessageOf, isCommitMessage, keysOf } from './change-signal.ts';
@@ -13,11 +18,6 @@ import { Emission, type EmissionParts } from './emission.ts';
 import type { LogDispatcher } from './log-dispatcher.ts';
 import { LogEpochs } from './log-epochs.ts';
 import { type LogHandle, LogWriter, logMember } from './log-writer.ts';
-import type { Emitting } from '../model/major-versions.ts';
-import { Mentions } from '../store/mentions.ts';
-import { personIds } from '../store/persons.ts';
-import { readersMessage } from '../store/readers.ts';
-import { latest, tokenText } from '../model/token.ts';
 
 export interface EmitterParts extends Emitting {
 	readonly unit: UnitOfWork;
@@ -66,7 +66,7 @@ export class Emitter implements TransactionPart {
 			limits: unit.limits,
 		});
 		const mentions = this.#mentions;
-		const isShared = unit.database.shared;
+		const isShared = unit.database.kind !== 'embedded';
 		const access = { session, context, crypto, mentions, persons: this.#persons };
 		const log = new LogWriter(access, emission, isShared);
 		const token = (): string =>

@@ -16,14 +16,14 @@ import { Telemetry } from '../../../telemetry/telemetry.ts';
 import { AttemptLog } from '../../../work/attempt-log.ts';
 import { attemptsMigration } from '../../../work/attempt-store.ts';
 import { Quarantine } from '../../../work/quarantine.ts';
-import { appendEvents, positioned } from '../store/append.ts';
 import { eventLimits } from '../limits.ts';
+import { appendEvents, positioned } from '../store/append.ts';
 import type { StoredEvent } from '../store/log.ts';
-import { LogDispatcher } from './log-dispatcher.ts';
-import { LogEpochs } from './log-epochs.ts';
 import { messagingMigrations } from '../store/migrations.ts';
 import { listParked, parkKey } from '../store/parked.ts';
 import { listReaders, renewReader } from '../store/readers.ts';
+import { LogDispatcher } from './log-dispatcher.ts';
+import { LogEpochs } from './log-epochs.ts';
 
 const address = 'sender@1/sent';
 
@@ -290,7 +290,7 @@ test('fault points repeat deliveries, make batches small, and leave the cursor b
 
 test('on a server, a version without events joins the delivery only after another one has emitted', async () => {
 	await using world = await openWorld({ isHasty: true });
-	world.isShared = true;
+	world.kind = 'server';
 	world.hasEvents = false;
 	const seen: string[] = [];
 	await world.start(async ({ orderingKey }) => void seen.push(orderingKey));
@@ -322,7 +322,7 @@ class World {
 	rejectAfter = 0;
 	/** The number of database accesses of the dispatcher so far. */
 	accesses = 0;
-	isShared = false;
+	kind: Database['kind'] = 'embedded';
 	hasEvents = true;
 	readonly telemetry: Telemetry;
 	readonly #directory: string;
@@ -437,7 +437,7 @@ class World {
 		return {
 			name: database.name,
 			dialect: database.dialect,
-			shared: this.isShared,
+			kind: this.kind,
 			snapshot: (work) => attempt(() => database.snapshot(work)),
 			transaction: (work) => attempt(() => database.transaction(work)),
 			prepare: (id, work) => database.prepare(id, work),

@@ -8,17 +8,17 @@ import type { Host } from '../../../host/host.ts';
 import type { Limits } from '../../../limits.ts';
 import type { Telemetry } from '../../../telemetry/telemetry.ts';
 import type { AttemptLog } from '../../../work/attempt-log.ts';
+import { eventLimits } from '../limits.ts';
 import { hasPending, isLogEmpty, numberPending } from '../store/append.ts';
 import { alignCursor, type Backfill } from '../store/backfill.ts';
+import { LogReads, type StoredEvent } from '../store/log.ts';
+import { listReaders, type Reader } from '../store/readers.ts';
+import type { Claim, Share } from '../store/shares.ts';
 import { commitMessageOf } from './change-signal.ts';
 import { Deliverers, type Poll } from './deliverers.ts';
-import { eventLimits } from '../limits.ts';
-import { LogReads, type StoredEvent } from '../store/log.ts';
 import type { LogEpochs } from './log-epochs.ts';
 import { ReaderQueue, type Subscriber } from './reader-queue.ts';
-import { listReaders, type Reader } from '../store/readers.ts';
 import { Retention } from './retention.ts';
-import type { Claim, Share } from '../store/shares.ts';
 
 export interface LogDispatcherParts {
 	/** The database of the emitting service. */
@@ -70,7 +70,7 @@ export class LogDispatcher {
 		const { clock } = host;
 		this.#parts = parts;
 		this.#reads = new LogReads(database);
-		if (database.shared && database.nowMs === undefined) {
+		if (database.kind === 'server') {
 			this.#deliverers = new Deliverers({
 				database,
 				clock,
@@ -135,7 +135,7 @@ export class LogDispatcher {
 	/** Called when events may have been committed without positions. */
 	numberSoon(): void {
 		this.#hasPending = true;
-		if (this.#parts.database.shared) this.#numbering.wake();
+		if (this.#parts.database.kind !== 'embedded') this.#numbering.wake();
 		else this.#offer([]);
 	}
 
@@ -161,7 +161,7 @@ export class LogDispatcher {
 	}
 
 	get #isReplicated(): boolean {
-		return this.#parts.database.shared && this.#deliverers === undefined;
+		return this.#parts.database.kind === 'replicated';
 	}
 
 	async #joinUnlessEmpty(): Promise<void> {

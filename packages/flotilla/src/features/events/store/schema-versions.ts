@@ -6,8 +6,8 @@ import { FlotillaError } from '../../../errors/flotilla-error.ts';
 import type { Database, SqlSession } from '../../../host/database.ts';
 import type { Telemetry } from '../../../telemetry/telemetry.ts';
 import { eventLimits } from '../limits.ts';
-import { columns, toEvent } from './log.ts';
 import { upcastEvent } from '../model/stored-data.ts';
+import { columns, toEvent } from './log.ts';
 
 /** The highest schema version that any start has had, by `patternOf` the event. */
 type Recorded = ReadonlyMap<string, number>;
@@ -42,7 +42,8 @@ export async function checkSchemaVersions(
 			if (ambiguous !== undefined) throw new FlotillaError(code, ambiguous);
 			const newer = await findNewer(session, type, recorded);
 			if (newer === undefined) continue;
-			if (newer.isInStream && !database.shared) throw new FlotillaError(code, newer.reason);
+			if (newer.isInStream && database.kind === 'embedded')
+				throw new FlotillaError(code, newer.reason);
 			telemetry.log('warn', newer.reason, { service: database.name });
 		}
 		return types.filter((type) => schemaVersionOf(type) > (recorded.get(patternOf(type)) ?? 0));

@@ -43,7 +43,11 @@ export class DeclaredSchedules {
 	 */
 	async correct(nowMs: number): Promise<boolean> {
 		const sinceMs = this.#clock.monotonicMs() - this.#comparedAtMs;
-		if (!this.#database.shared || this.#schedules.size === 0 || sinceMs < jobLimits.countIntervalMs)
+		if (
+			this.#database.kind === 'embedded' ||
+			this.#schedules.size === 0 ||
+			sinceMs < jobLimits.countIntervalMs
+		)
 			return false;
 		this.#comparedAtMs = this.#clock.monotonicMs();
 		const planned = sql`

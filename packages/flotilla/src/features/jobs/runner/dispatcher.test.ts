@@ -25,7 +25,7 @@ async function startIdle(opened: AsyncDisposableStack) {
 	const open: Databases['open'] = async (...parameters) => {
 		const nowMs = () => clock.wallMs();
 		database = Object.assign(await nodeHost().databases.open(...parameters), {
-			shared: true,
+			kind: 'replicated',
 			nowMs,
 		});
 		return database;

@@ -111,7 +111,8 @@ export class JobDispatcher {
 		this.#watcher.invalidate();
 		await this.#task.runNow();
 		// A lane with a rate starts the jobs of a claim one after another.
-		const waitMs = this.#parts.database.shared ? pollValidityMs : jobLimits.rateWindowMs;
+		const waitMs =
+			this.#parts.database.kind !== 'embedded' ? pollValidityMs : jobLimits.rateWindowMs;
 		await sleep(this.#clock, waitMs, undefined);
 	}
 
@@ -142,7 +143,7 @@ export class JobDispatcher {
 		}
 		if (openings.length === 0) return;
 		// The others poll rarely so far, and must take over if this instance crashes.
-		if (!this.#watcher.isInUse && this.#parts.database.shared) this.wakeAll();
+		if (!this.#watcher.isInUse && this.#parts.database.kind !== 'embedded') this.wakeAll();
 		this.#added(openings);
 		if (this.#task.isActive) this.#wakeSoon();
 		else this.#announce();
@@ -256,7 +257,7 @@ export class JobDispatcher {
 		const hasLease = sql`exists (select 1 from flotilla_leases where name = ${this.worker})`;
 		return {
 			name: this.worker,
-			isAlive: database.shared ? hasLease : sql`1 = 1`,
+			isAlive: database.kind !== 'embedded' ? hasLease : sql`1 = 1`,
 			dialect: database.dialect,
 			now: sharedNow(database, this.#clock),
 		};

@@ -22,7 +22,7 @@ export class QueueClock {
 
 	/** The current time in whole milliseconds since 1970. For a server it lags by the time that a response takes. */
 	nowMs(): number {
-		const isOnServer = this.#database.shared && this.#database.nowMs === undefined;
+		const isOnServer = this.#database.kind === 'server';
 		if (isOnServer && this.#offsetMs !== undefined) {
 			return Math.floor(this.#clock.monotonicMs() + this.#offsetMs);
 		}

@@ -91,7 +91,7 @@ export class QueueWatcher {
 			this.#mustBegin = queueClock.read(nowMs) || this.#mustBegin;
 			onPaused(paused);
 			if (this.#pollAtMs > -Infinity)
-				this.#validUntilMs = database.shared ? startMs + pollValidityMs : Infinity;
+				this.#validUntilMs = database.kind !== 'embedded' ? startMs + pollValidityMs : Infinity;
 			const others = leases.filter(({ name }) => name !== worker);
 			const living = await this.#leases.expire(others, () => leaseMs);
 			const hasChanged = (await this.#correctTimes(nowMs)) || living.length < others.length;
@@ -106,7 +106,7 @@ export class QueueWatcher {
 	}
 
 	get #intervalMs(): number {
-		const mayMissJobs = this.#parts.database.shared && this.#isInUse;
+		const mayMissJobs = this.#parts.database.kind !== 'embedded' && this.#isInUse;
 		return mayMissJobs ? databaseLimits.pollIntervalMs : jobLimits.quietPollIntervalMs;
 	}
 

@@ -33,7 +33,7 @@ export async function checkSagasAtStart(
 		const sagas = await database.snapshot((session) => readOpenSagas(session, batch));
 		const checks = sagas.map(async (stored) => {
 			const { id, operation } = stored.saga;
-			if (database.shared && !commands.has(lastingAddress(operation))) return;
+			if (database.kind !== 'embedded' && !commands.has(lastingAddress(operation))) return;
 			const result = await checkReplay(stored, parts);
 			if ('problem' in result) found[result.verdict].push(`${operation} ${id}: ${result.problem}`);
 		});

@@ -161,7 +161,7 @@ export class SagaKeeper {
 		const mayBeMore = found.length === limit || sagas.length === sagaLimits.takeoverBatchSize;
 		if (mayBeMore && (idle.length === 0 || sagas.length > 0)) this.#task.wake();
 		// The clock may be set back, other instances may crash, and running sagas may become slow.
-		const isQuiet = !database.shared && runner.count === 0;
+		const isQuiet = database.kind === 'embedded' && runner.count === 0;
 		return Math.min(nextMs, isQuiet ? sagaLimits.countIntervalMs : databaseLimits.pollIntervalMs);
 	}
 

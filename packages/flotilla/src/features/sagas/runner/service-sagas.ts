@@ -86,9 +86,10 @@ export class ServiceSagas {
 		};
 		const owner = `${peers.instance}/${uuidV7(clock, host.random)}`;
 		const isBusy = (): boolean => this.keeper.isBusy;
-		const owners = database.shared
-			? new SagaOwners({ database, clock, name: owner, leaseMs: limits.leaseMs, isBusy })
-			: undefined;
+		const owners =
+			database.kind !== 'embedded'
+				? new SagaOwners({ database, clock, name: owner, leaseMs: limits.leaseMs, isBusy })
+				: undefined;
 		const released = (): void => this.keeper.wake();
 		const count = new SagaCount(common);
 		const recorder = new SagaRecorder({ ...common, onEnded: (...ended) => this.#ended(...ended) });

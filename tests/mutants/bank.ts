@@ -80,7 +80,7 @@ export const bank: readonly Mutant[] = [
 	{
 		name: 'once check dropped for events',
 		story: 'An event that comes twice is handled twice.',
-		file: 'packages/flotilla/src/work/unit-of-work.ts',
+		file: 'packages/flotilla/src/work/transaction-body.ts',
 		changes: [
 			[
 				'			if (!isFirst) return { outcome: { recorded: once.record }, parts: [] };',
@@ -124,16 +124,13 @@ export const bank: readonly Mutant[] = [
 	{
 		name: 'once check dropped for commands',
 		story: 'A command that is sent again under its idempotency key runs again.',
-		file: 'packages/flotilla/src/work/unit-of-work.ts',
+		file: 'packages/flotilla/src/work/idempotency-store.ts',
 		changes: [
 			[
-				'	insertOnlyRecord(session, key, encryptedRecord(record, cipher), times);',
-				'	await insertRecord(session, key, encryptedRecord(record, cipher), times);',
+				'	issue(session, batched(statement, { kind: newRecords, rows: [row] }));',
+				'	void statement;\n	insertRecord(session, key, record, times).catch(() => {});',
 			],
-			[
-				'	find(key: RecordKey, context?: Context): Promise<IdempotencyRecord | undefined> {\n',
-				'	find(key: RecordKey, context?: Context): Promise<IdempotencyRecord | undefined> {\n		if (key.key !== "") return Promise.resolve(undefined);\n',
-			],
+			['	const own = rows.find(', '	if (key !== "") return undefined;\n	const own = rows.find('],
 		],
 		simulations: [fleet],
 	},
@@ -142,12 +139,20 @@ export const bank: readonly Mutant[] = [
 		story: 'The outbox rows are written in a second transaction: the dual-write bug.',
 		file: 'packages/flotilla/src/work/unit-of-work.ts',
 		changes: [
-			['const writing = part.write(session);', 'const writing = undefined;'],
+			[
+				'		this.#body.join(part);',
+				`		const begin = part.begin.bind(part);
+		part.begin = (...given) => {
+			const run = begin(...given);
+			return Object.assign(run, { writeLate: run.write.bind(run), write: () => {} });
+		};
+		this.#body.join(part);`,
+			],
 			[
 				'					const outcome = await database.transaction(run, isolation);\n',
 				`					const outcome = await database.transaction(run, isolation);
 					for (const part of parts) {
-						await database.transaction(async (session) => part.write(session));
+						await database.transaction(async (session) => (part as any).writeLate(session));
 					}
 `,
 			],

@@ -12,7 +12,8 @@ import { callingCommand, callingContext, requireDatabase } from '../work/calling
 import { CommandRunner } from '../work/command.ts';
 import { withoutRecords } from '../work/command-rules.ts';
 import { logLateFailure } from '../work/late-failure.ts';
-import type { SnapshotRequest, UnitOfWork } from '../work/unit-of-work.ts';
+import type { SnapshotRequest } from '../work/unit-hooks.ts';
+import type { UnitOfWork } from '../work/unit-of-work.ts';
 import { cryptographyOfCalls } from './cryptography-of-calls.ts';
 import { countedIfDeprecated } from './deprecated-calls.ts';
 import type { FeatureInstance, WithMiddleware } from './feature.ts';

@@ -24,7 +24,8 @@ import type { IdempotencyRecord } from './idempotency-record.ts';
 import { type CommandForms, compareInputs } from './idempotency-record.ts';
 import type { RecordKey } from './idempotency-store.ts';
 import { ended, follow, InFlightCommand, isCancelled } from './in-flight-command.ts';
-import type { Idempotency, TransactionOptions, UnitOfWork } from './unit-of-work.ts';
+import type { Idempotency } from './transaction-body.ts';
+import type { TransactionOptions, UnitOfWork } from './unit-of-work.ts';
 
 /** The idempotency data of one run of a command. */
 interface CommandRun {

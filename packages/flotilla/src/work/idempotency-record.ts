@@ -1,6 +1,7 @@
 // The record of a command. A retry may meet another major version than its first attempt: during an update, after it, or after a rollback.
 
 import { overlap, type StoredResponse, type VersionRange } from '../call/operation-versions.ts';
+import type { Limits } from '../limits.ts';
 import type { ResultCipher } from './result-cipher.ts';
 
 export interface IdempotencyRecord {
@@ -103,4 +104,9 @@ function formsOf(
 
 function rangeOf({ version = 1, since = version }: Form): VersionRange {
 	return { since, version };
+}
+
+/** The expiry time of a record that is created now. */
+export function recordExpiry(nowMs: number, limits: Limits): number {
+	return nowMs + limits.idempotencyRetentionMs;
 }

@@ -41,7 +41,7 @@ export class RecordSweeper {
 
 	async #sweep(): Promise<void> {
 		const { units, host, telemetry } = this.#parts;
-		for (const [service, { database, expiry, livingHolders }] of units) {
+		for (const [service, { database, expiry, hooks }] of units) {
 			const nowMs = expiry.nowMs();
 			if (host.clock.wallMs() - nowMs > databaseLimits.clockJumpMs) {
 				telemetry.log('warn', 'the clock has jumped forward by more than a day', { service });
@@ -55,7 +55,9 @@ export class RecordSweeper {
 					});
 				} while (swept === workLimits.sweepBatchSize && this.#task.isActive);
 				do {
-					swept = await sweepHeldRecords(database, nowMs, livingHolders);
+					swept = await sweepHeldRecords(database, nowMs, (holders) =>
+						hooks.livingHolders(holders),
+					);
 				} while (swept === workLimits.sweepBatchSize && this.#task.isActive);
 			} catch (error) {
 				const fields = { service, error: String(error) };

@@ -8,30 +8,22 @@ import { ExpiryClock } from '../database/clocks/expiry-clock.ts';
 import { Handles } from '../database/session/handles.ts';
 import type { Reader, Writer } from '../database/session/session.ts';
 import { singleStatement } from '../database/session/single-statement.ts';
-import { stringOf } from '../errors/error-text.ts';
-import { FlotillaError, isFlotillaError } from '../errors/flotilla-error.ts';
+import { isFlotillaError } from '../errors/flotilla-error.ts';
 import type { Database, Isolation, SqlSession } from '../host/database.ts';
 import type { Host } from '../host/host.ts';
 import type { Limits } from '../limits.ts';
-import type { Activity, Telemetry } from '../telemetry/telemetry.ts';
+import type { Telemetry } from '../telemetry/telemetry.ts';
 import { AttemptLog } from './attempt-log.ts';
-import type { LivingHolders } from './held-records.ts';
-import { decryptedRecord, encryptedRecord, type IdempotencyRecord } from './idempotency-record.ts';
-import {
-	claimFromGuests,
-	findRecord,
-	insertOnlyRecord,
-	insertRecord,
-	type RecordKey,
-} from './idempotency-store.ts';
+import { DatabaseActivity } from './database-activity.ts';
+import { decryptedRecord, type IdempotencyRecord } from './idempotency-record.ts';
+import { findRecord, type RecordKey } from './idempotency-store.ts';
 import type { Quarantine } from './quarantine.ts';
 import { ReplicaReads } from './replica-reads.ts';
 import type { ResultCipher } from './result-cipher.ts';
-import {
-	checkDistinctMembers,
-	type TransactionPart,
-	type TransactionRun,
-} from './transaction-part.ts';
+import { type Idempotency, type Outcome, TransactionBody } from './transaction-body.ts';
+import { rejectCancelled, transactionContext } from './transaction-context.ts';
+import type { TransactionPart, TransactionRun } from './transaction-part.ts';
+import { type SnapshotRequest, UnitHooks } from './unit-hooks.ts';
 
 export interface UnitOfWorkParts {
 	readonly contract: Contract;
@@ -45,18 +37,6 @@ export interface UnitOfWorkParts {
 	readonly admission?: Pick<CallAdmission, 'enterDatabase' | 'queueLimitOf'> | undefined;
 }
 
-/** The key of a transaction that must take effect once, and the record of its result. */
-export interface Idempotency<T> {
-	readonly key: RecordKey;
-	/** A record that does not depend on the result is inserted first, which saves a look-up. */
-	readonly record:
-		| IdempotencyRecord
-		| ((result: T) => IdempotencyRecord | Promise<IdempotencyRecord>);
-	readonly expiresAtMs: number;
-	/** For a record that is inserted first: whether this is very likely the first attempt. The work may then start at once. */
-	readonly isExpectedNew?: boolean;
-}
-
 export interface TransactionOptions {
 	/** Prepares it as a part of a transaction of another service, which decides about it. */
 	readonly branch?: Branch | undefined;
@@ -64,40 +44,17 @@ export interface TransactionOptions {
 	readonly isolation?: Isolation | undefined;
 }
 
-/** A snapshot that a call asks for. */
-export interface SnapshotRequest extends Pick<Context, 'cancellation'> {
-	/** The tokens of events that its projections must have seen. */
-	readonly after: string | readonly string[] | undefined;
-	/** Whether it may come from a replica that is behind. */
-	readonly mayLag: boolean;
-	/** Takes a snapshot at the consistency level of the call. */
-	take<T>(work: (session: SqlSession) => Promise<T>): Promise<T>;
-}
-
-/** Called when a transaction was prepared; call `committed` after it has committed here. */
-export type PreparedListener = (branch: Branch, committed: () => void) => void;
-
-/** The result of a transaction, or the record of an earlier one with the same key. */
-export type Outcome<T> = { readonly result: T } | { readonly recorded: IdempotencyRecord };
-
 /**
- * The transactions of one service. State, the parts of all features and the idempotency record commit
- * atomically.
+ * Admits the transactions and reads of one service to its database, and reports their ends. State, the parts of all
+ * features and the idempotency record commit atomically: see `TransactionBody`.
  */
 export class UnitOfWork {
 	readonly #parts: UnitOfWorkParts;
-	readonly #writes: Activity;
-	readonly #reads: Activity;
-	readonly #features: TransactionPart[] = [];
-	/** Set by the feature that ends prepared transactions. */
-	onPrepared: PreparedListener = () => {};
-	/** Called after a commit that has appended events. Set by the feature that serves the log to readers. */
-	onAppended: () => void = () => {};
-	/** Takes the snapshots of `read`. The feature that keeps projections replaces it. */
-	snapshot: <T>(work: (session: SqlSession) => Promise<T>, request: SnapshotRequest) => Promise<T> =
-		(work, { take }) => take(work);
-	/** Decides about the expired records that have a holder. Set by the feature whose work holds records. */
-	livingHolders: LivingHolders = async (holders) => new Set(holders);
+	readonly #writes: DatabaseActivity;
+	readonly #reads: DatabaseActivity;
+	readonly #body: TransactionBody;
+	/** Features add theirs before the first transaction. */
+	readonly hooks: UnitHooks = new UnitHooks();
 	/** `undefined` for a database without a replica. */
 	readonly replicaReads: ReplicaReads | undefined;
 	/** The time by which idempotency records expire. */
@@ -106,7 +63,6 @@ export class UnitOfWork {
 	readonly attempts: AttemptLog;
 	/** Makes the handles `t`, before features add their members. */
 	readonly handles: Handles;
-	#hasDistinctMembers = false;
 
 	constructor(parts: UnitOfWorkParts) {
 		this.#parts = parts;
@@ -115,8 +71,10 @@ export class UnitOfWork {
 		this.handles = new Handles(database.dialect, parts.limits);
 		this.expiry = new ExpiryClock(parts.host.clock);
 		this.attempts = new AttemptLog({ ...parts, maxCrashes: parts.limits.workCrashes });
-		this.#writes = this.#activity('transaction', 'info');
-		this.#reads = this.#activity('read', 'debug');
+		this.#writes = new DatabaseActivity(parts, 'transaction');
+		this.#reads = new DatabaseActivity(parts, 'read');
+		const { handles, expiry, cipher } = this;
+		this.#body = new TransactionBody({ service: database.name, handles, expiry, cipher });
 	}
 
 	get database(): Database {
@@ -133,8 +91,7 @@ export class UnitOfWork {
 
 	/** Adds the part of a feature to all future transactions. */
 	join(part: TransactionPart): void {
-		this.#features.push(part);
-		this.#hasDistinctMembers = false;
+		this.#body.join(part);
 	}
 
 	/** Runs `work` in a transaction, unless an idempotency record exists for it. */
@@ -145,7 +102,7 @@ export class UnitOfWork {
 		{ branch, isolation }: TransactionOptions = {},
 	): Promise<Outcome<T>> {
 		const { database, host, admission } = this.#parts;
-		return this.#traced(context, this.#writes, async () => {
+		return this.#writes.run(context, async () => {
 			const entered = admission?.enterDatabase(context, 'transactions');
 			// Before the wait for a place, which counts towards the limit.
 			const limit = branch && admission?.queueLimitOf(context);
@@ -154,7 +111,7 @@ export class UnitOfWork {
 			const run = async (session: SqlSession): Promise<Outcome<T>> => {
 				endWait?.();
 				rejectCancelled(context);
-				const ran = await this.#run(session, context, once, work);
+				const ran = await this.#body.run(session, context, once, work);
 				// Do not prepare for a coordinator that has cancelled: the rows would stay locked until the abort.
 				if (branch !== undefined) rejectCancelled(context);
 				parts = ran.parts;
@@ -172,7 +129,7 @@ export class UnitOfWork {
 					return outcome;
 				}
 				const outcome = await database.prepare(branch.transaction, run, limit);
-				this.onPrepared(branch, () => committed(true));
+				this.hooks.prepared(branch, () => committed(true));
 				return outcome;
 			} catch (error) {
 				endWait?.();
@@ -191,30 +148,14 @@ export class UnitOfWork {
 		after?: SnapshotRequest['after'],
 	): Promise<T> {
 		const within = transactionContext(context);
-		const { replicaReads, database } = this;
-		const mayLag = replicaReads !== undefined && (context.consistency ?? 'strong') !== 'strong';
-		const snapshot: SnapshotRequest['take'] = (use) =>
-			replicaReads?.snapshot(use, context) ?? database.snapshot(use);
-		const take: SnapshotRequest['take'] = (use) => {
-			const takeInPlace = (endWait: () => void) => {
-				const taken = snapshot((session) => {
-					endWait();
-					return use(session);
-				});
-				taken.catch(endWait);
-				return taken;
-			};
-			const entered = this.#parts.admission?.enterDatabase(context, 'reads');
-			if (entered === undefined) return snapshot(use);
-			return entered instanceof Promise ? entered.then(takeInPlace) : takeInPlace(entered);
-		};
-		return this.#traced(context, this.#reads, () =>
-			this.snapshot(
+		const mayLag =
+			this.replicaReads !== undefined && (context.consistency ?? 'strong') !== 'strong';
+		const take: SnapshotRequest['take'] = (use) => this.#admitSnapshot(context, use);
+		return this.#reads.run(context, () =>
+			this.hooks.snapshot(
 				async (session) => {
 					rejectCancelled(context);
-					const t = this.handles.reader(session);
-					for (const feature of this.#features) Object.assign(t, feature.read?.(context, session));
-					return runInContext(within, work, t, undefined);
+					return runInContext(within, work, this.#body.reader(session, context), undefined);
 				},
 				{ after, mayLag, take, cancellation: context.cancellation },
 			),
@@ -231,121 +172,27 @@ export class UnitOfWork {
 		});
 	}
 
-	/** Runs the transaction once; after a conflict it runs again. */
-	async #run<T>(
-		session: SqlSession,
-		context: Context,
-		once: Idempotency<T> | undefined,
-		work: (t: Writer) => Promise<T> | T,
-	): Promise<{ readonly outcome: Outcome<T>; readonly parts: readonly TransactionRun[] }> {
-		const nowMs = this.expiry.nowMs();
-		if (once !== undefined && typeof once.record !== 'function') {
-			const times = { nowMs, expiresAtMs: once.expiresAtMs, isExpectedNew: once.isExpectedNew };
-			const isFirst = await insertRecord(session, once.key, once.record, times);
-			if (!isFirst) return { outcome: { recorded: once.record }, parts: [] };
-		}
-		const parts: TransactionRun[] = [];
-		const { t, nesting, end } = this.handles.writer(session, parts);
-		for (const feature of this.#features) parts.push(feature.begin(context, session, t, nesting));
-		this.#addMembers(t, parts);
-		const result = await runInContext(transactionContext(context), work, t, undefined);
-		end();
-		for (const part of parts) {
-			const writing = part.write(session);
-			if (writing !== undefined) await writing;
-		}
-		if (typeof once?.record === 'function') {
-			await recordResult(session, once, await once.record(result), { nowMs, cipher: this.cipher });
-			for (const part of parts) if (part.recorded) await part.recorded(once.key);
-		}
-		return { outcome: { result }, parts };
+	/** Takes a snapshot once the queue of the database has a place for it. */
+	#admitSnapshot<T>(context: Context, use: (session: SqlSession) => Promise<T>): Promise<T> {
+		const entered = this.#parts.admission?.enterDatabase(context, 'reads');
+		if (entered === undefined) return this.#snapshot(context, use);
+		const takeInPlace = (endWait: () => void): Promise<T> => {
+			const taken = this.#snapshot(context, (session) => {
+				endWait();
+				return use(session);
+			});
+			taken.catch(endWait);
+			return taken;
+		};
+		return entered instanceof Promise ? entered.then(takeInPlace) : takeInPlace(entered);
 	}
 
-	#addMembers(t: Writer, parts: readonly TransactionRun[]): void {
-		if (!this.#hasDistinctMembers) checkDistinctMembers(this.database.name, t, parts);
-		this.#hasDistinctMembers = true;
-		for (const { members } of parts) Object.assign(t, members);
+	#snapshot<T>(context: Context, use: (session: SqlSession) => Promise<T>): Promise<T> {
+		return this.replicaReads?.snapshot(use, context) ?? this.database.snapshot(use);
 	}
-
-	async #traced<T>(context: Context, activity: Activity, work: () => Promise<T>): Promise<T> {
-		if (context.inTransaction) {
-			const { name } = this.#parts.contract;
-			const message = `The service '${name}' opened a transaction inside a transaction.`;
-			throw new FlotillaError('FLOTILLA_TX_NESTED', message);
-		}
-		const { clock, random } = this.#parts.host;
-		const trace = context.trace.child(random);
-		const startMs = clock.monotonicMs();
-		try {
-			const result = await work();
-			activity.ended(trace, startMs, 'ok');
-			return result;
-		} catch (error) {
-			const { code = 'exception' } = (error ?? {}) as { code?: unknown };
-			activity.ended(trace, startMs, String(code), { error: stringOf(error) }, 'info');
-			throw error;
-		}
-	}
-
-	#activity(kind: 'transaction' | 'read', level: 'info' | 'debug'): Activity {
-		const { contract, database, telemetry } = this.#parts;
-		return telemetry.activity({
-			name: `${contract.name} ${kind}`,
-			kind: 'internal',
-			service: contract.name,
-			metric: 'db.client.operation.duration',
-			help: 'Duration of transactions, from their start to their durable end.',
-			labels: {
-				'db.system.name': database.dialect === 'sqlite' ? 'sqlite' : 'postgresql',
-				'db.namespace': contract.name,
-				'db.operation.name': kind,
-			},
-			message: kind,
-			level,
-		});
-	}
-}
-
-/**
- * Checks for cancellation once a connection or a row is free. A slow database must not work for callers that have
- * left, or every retry would lengthen its queue.
- */
-function rejectCancelled({ cancellation: { reason } }: Context): void {
-	if (reason === undefined) return;
-	const message = 'The call was cancelled while it waited for its database.';
-	throw new FlotillaError(reason.code, message, { effect: 'none', cause: reason });
-}
-
-/**
- * Inserts the record of a result. It is not looked up before: on PostgreSQL, a look-up that finds nothing
- * conflicts with every transaction that inserts a key near by.
- */
-async function recordResult<T>(
-	session: SqlSession,
-	{ key, expiresAtMs }: Idempotency<T>,
-	record: IdempotencyRecord,
-	{ nowMs, cipher }: { readonly nowMs: number; readonly cipher: ResultCipher },
-): Promise<void> {
-	const times = { nowMs, expiresAtMs };
-	if (!(await claimFromGuests(session, key, record, times))) {
-		const message = `A guest sent the command with the key '${key.key}' before.`;
-		throw new FlotillaError('FLOTILLA_DATABASE_CONTENTION', message);
-	}
-	insertOnlyRecord(session, key, encryptedRecord(record, cipher), times);
 }
 
 /** Whether a concurrent run with the same key may have caused the error. */
 function mayBeRecorded(error: unknown): boolean {
 	return !isDeclaredError(error) && !isFlotillaError(error, 'FLOTILLA_COMMIT_UNKNOWN');
-}
-
-/** The expiry time of a record that is created now. */
-export function recordExpiry(nowMs: number, limits: Limits): number {
-	return nowMs + limits.idempotencyRetentionMs;
-}
-
-/** Marks the context: code in a transaction may await only its statements. */
-function transactionContext(outer: Context): Context {
-	const { trace, deadlineMs, priority, principal, peer, cancellation } = outer;
-	return { trace, deadlineMs, priority, principal, peer, cancellation, inTransaction: true, outer };
 }

@@ -7,9 +7,10 @@ import { setImmediate } from 'node:timers/promises';
 import { migrate } from '../../database/migrations/migrate.ts';
 import { nodeHost } from '../../node/node-host.ts';
 import type { Service } from '../../service/service.ts';
+import { UnitHooks } from '../../work/unit-hooks.ts';
 import type { UnitOfWork } from '../../work/unit-of-work.ts';
-import { appendEvents } from '../events/store/append.ts';
 import { commitMessageOf } from '../events/runner/change-signal.ts';
+import { appendEvents } from '../events/store/append.ts';
 import { messagingMigrations } from '../events/store/migrations.ts';
 import { readersMessage } from '../events/store/readers.ts';
 import { ServedLog } from './served-log.ts';
@@ -23,7 +24,11 @@ test('a long poll reads the head again after a commit of another instance, but n
 	await migrate(database, { platform: messagingMigrations, service: [] }, host);
 	const onNotify = t.mock.method(database, 'onNotify').mock;
 	const snapshots = t.mock.method(database, 'snapshot').mock;
-	const log = new ServedLog({} as Service, { database } as UnitOfWork, host);
+	const log = new ServedLog(
+		{} as Service,
+		{ database, hooks: new UnitHooks() } as UnitOfWork,
+		host,
+	);
 	const notify = async (message: string): Promise<void> => {
 		await snapshots.calls.at(-1)?.result;
 		await setImmediate();

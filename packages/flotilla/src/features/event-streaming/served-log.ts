@@ -30,7 +30,7 @@ export class ServedLog {
 		this.#host = host;
 		this.#commits = new ChangeSignal(host.clock);
 		const committed = (): void => this.#commits.changed(undefined);
-		unit.onAppended = committed;
+		unit.hooks.add({ appended: committed });
 		unit.database.onNotify((message) => {
 			if (isCommitMessage(message)) committed();
 		});

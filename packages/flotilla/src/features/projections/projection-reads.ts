@@ -4,7 +4,7 @@ import { FlotillaError, isFlotillaError } from '../../errors/flotilla-error.ts';
 import type { Clock } from '../../host/clock.ts';
 import type { SqlSession, SqlStatement } from '../../host/database.ts';
 import type { Limits } from '../../limits.ts';
-import type { SnapshotRequest } from '../../work/unit-of-work.ts';
+import type { SnapshotRequest } from '../../work/unit-hooks.ts';
 import type { Page } from '../event-streaming/log-pages.ts';
 import { readHead } from '../event-streaming/log-positions.ts';
 import { retryWhileUnavailable } from '../event-streaming/retry-while-unavailable.ts';

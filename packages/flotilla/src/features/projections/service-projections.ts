@@ -74,7 +74,7 @@ export class ServiceProjections {
 			clock: host.clock,
 			limits,
 		});
-		unit.snapshot = (work, request) => reads.snapshot(work, request);
+		unit.hooks.add({ snapshot: (work, request) => reads.snapshot(work, request) });
 		unit.database.onNotify((message) => {
 			if (message === reloadMessage) this.#reload();
 		});

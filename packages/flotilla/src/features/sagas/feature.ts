@@ -53,7 +53,7 @@ class SagasFeature implements FeatureInstance {
 	constructor(parts: FeatureParts) {
 		this.#parts = parts;
 		for (const unit of parts.units.values())
-			unit.livingHolders = (holders) => livingSagas(holders, parts.peers);
+			unit.hooks.add({ livingHolders: (holders) => livingSagas(holders, parts.peers) });
 	}
 
 	environmentOf({ contract }: Service, commands: CommandRunner | undefined): object {

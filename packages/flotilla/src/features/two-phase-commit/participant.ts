@@ -34,7 +34,7 @@ export class Participant {
 	constructor(parts: ParticipantParts) {
 		this.#parts = parts;
 		this.#task = new BackgroundTask({ clock: parts.host.clock, run: () => this.#recover() });
-		parts.unit.onPrepared = (branch, committed) => this.#prepared(branch, committed);
+		parts.unit.hooks.add({ prepared: (branch, committed) => this.#prepared(branch, committed) });
 		parts.telemetry.metrics.observe(() => this.#measure());
 	}
 

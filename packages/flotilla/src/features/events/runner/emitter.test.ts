@@ -18,10 +18,10 @@ import { Quarantine } from '../../../work/quarantine.ts';
 import { ResultCipher } from '../../../work/result-cipher.ts';
 import { UnitOfWork } from '../../../work/unit-of-work.ts';
 import { appendEvents } from '../store/append.ts';
-import { Emitter } from './emitter.ts';
-import { LogDispatcher } from './log-dispatcher.ts';
 import { messagingMigrations } from '../store/migrations.ts';
 import { renewReader } from '../store/readers.ts';
+import { Emitter } from './emitter.ts';
+import { LogDispatcher } from './log-dispatcher.ts';
 
 const Orders = contract('orders', {
 	version: 1,
@@ -83,7 +83,7 @@ test('an event that commits between the two phases of another one is not lost', 
 	await place('first');
 	while (seen.length < 1) await turn();
 	const prepared = Promise.withResolvers<() => void>();
-	unit.onPrepared = (_, committed) => prepared.resolve(committed);
+	unit.hooks.add({ prepared: (_, committed) => prepared.resolve(committed) });
 	await place('prepared', { transaction: 'both', instance: 'test' });
 	const committed = await prepared.promise;
 	// The coordinator's own transaction, whose events nobody has read yet.

@@ -109,7 +109,7 @@ export class Emitter implements TransactionPart {
 	#committed(log: LogWriter, wasPrepared: boolean): void {
 		const keys = [...new Set(log.events.map(({ orderingKey }) => orderingKey))];
 		this.changes.changed(keys);
-		this.#parts.unit.onAppended();
+		this.#parts.unit.hooks.appended();
 		const { stored } = log;
 		const last = stored.at(-1);
 		if (last !== undefined) this.epochs.committed(last);

@@ -17,15 +17,20 @@ import type {
 } from '../../../service/service.ts';
 import type { Activity, Telemetry } from '../../../telemetry/telemetry.ts';
 import type { IdempotencyRecord } from '../../../work/idempotency-record.ts';
-import { problemOfRetryPolicy, type RetryPolicy, storablePolicy } from '../../../work/retry-policy.ts';
-import { recordExpiry, type UnitOfWork } from '../../../work/unit-of-work.ts';
-import { countLost } from './broadcaster.ts';
-import { respectingErasure } from './erasing-subscriber.ts';
+import { recordExpiry } from '../../../work/idempotency-record.ts';
+import {
+	problemOfRetryPolicy,
+	type RetryPolicy,
+	storablePolicy,
+} from '../../../work/retry-policy.ts';
+import type { UnitOfWork } from '../../../work/unit-of-work.ts';
 import { eventLimits } from '../limits.ts';
+import { inCurrentVersion, readData } from '../model/stored-data.ts';
 import type { StoredEvent } from '../store/log.ts';
 import { splitPersonal } from '../store/personal-fields.ts';
+import { countLost } from './broadcaster.ts';
+import { respectingErasure } from './erasing-subscriber.ts';
 import type { Subscriber } from './reader-queue.ts';
-import { inCurrentVersion, readData } from '../model/stored-data.ts';
 
 export interface SubscriptionParts {
 	readonly service: Service;

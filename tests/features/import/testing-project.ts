@@ -48,7 +48,7 @@ export function openProject() {
 			};
 			const config = write(
 				'tsconfig.json',
-				JSON.stringify({ extends: '../../../tsconfig.base.json', compilerOptions }),
+				JSON.stringify({ extends: join(root, 'tsconfig.base.json'), compilerOptions }),
 			);
 			const { status, stdout } = spawnSync(join(root, 'node_modules/.bin/tsc'), ['-p', config], {
 				encoding: 'utf8',

@@ -102,7 +102,7 @@ for (const moment of ['before', 'while']) {
 			.write('the first half');
 		const [request, response] = await once(server, 'request');
 		leaving.abort();
-		if (moment === 'before') await once(request, 'end');
+		if (moment === 'before') await once(request, 'close');
 		await assert.rejects(
 			new RequestBodies(1_024).receive({ request, response, client: { address: 'a' } }, 1_024),
 			{

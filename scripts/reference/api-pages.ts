@@ -7,7 +7,7 @@ import { table } from './markdown.ts';
 const DIRECTORY = 'docs/reference/api';
 
 /** Entries for authors of packages, who read the interfaces themselves: exports need no comment. */
-const FOR_PACKAGES = new Set(['flotilla/engine', 'flotilla/gateway']);
+const FOR_PACKAGES = new Set(['flotilla/engine']);
 
 /** Makes docs/reference/api: the exports of each entry of each package, so that a change shows in a diff. */
 export function apiPages(root: string): Map<string, string> {
@@ -32,8 +32,6 @@ export function apiPages(root: string): Map<string, string> {
 }
 
 function fileOf({ name }: Entry): string {
-	// Its natural name belongs to the package `@flotilla/gateway`.
-	if (name === 'flotilla/gateway') return 'flotilla-core-gateway.md';
 	return `${name.replace(/^@/, '').replaceAll('/', '-')}.md`;
 }
 

@@ -3,7 +3,7 @@ import { dirname } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { gatewayLimitTable } from '@flotilla/gateway';
 import { errorTable } from 'flotilla';
-import { faults, type LimitTable, limitTable, platformStates } from 'flotilla/engine';
+import { faults, type LimitTable, limitTable, platformStates } from 'flotilla/internal';
 import { variableOf } from '../../packages/server/src/config/schema.ts';
 import { configTables } from './configuration.ts';
 import { table } from './markdown.ts';

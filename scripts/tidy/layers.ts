@@ -5,6 +5,8 @@ import { isTest, type Repository, type SourceFile } from './repository.ts';
 
 const CORE = 'packages/flotilla/src/';
 
+const REPLICATION = ['replication.ts', 'internal-replication.ts'];
+
 /** The optional features of the core, each with the only other files and layers that may import it. */
 const OPTIONAL: Readonly<Record<string, readonly string[]>> = {
 	'features/projections': ['projections.ts'],
@@ -13,9 +15,9 @@ const OPTIONAL: Readonly<Record<string, readonly string[]>> = {
 	'features/locks': ['locks.ts'],
 	'features/crdt': ['crdt.ts'],
 	'features/sessions': ['sessions.ts'],
-	'features/consensus': ['features/byzantine', 'features/replication', 'replication.ts'],
+	'features/consensus': ['features/byzantine', 'features/replication', ...REPLICATION],
 	'features/byzantine': ['byzantine.ts'],
-	'features/replication': ['replication.ts'],
+	'features/replication': REPLICATION,
 };
 
 /** The directories of a package from the bottom to the top: each imports itself and those before it. */

@@ -10,6 +10,7 @@ const needed: Readonly<Record<string, readonly string[]>> = {
 	'flotilla/connectors': ['connectors'],
 	'flotilla/crdt': ['crdt'],
 	'flotilla/event-sourcing': ['event-sourcing'],
+	'flotilla/internal/replication': ['consensus', 'consensus protocols', 'replication'],
 	'flotilla/locks': ['locks'],
 	'flotilla/projections': ['projections'],
 	'flotilla/replication': ['consensus', 'consensus protocols', 'replication'],

@@ -9,7 +9,8 @@ import {
 	type TraceEntry,
 	type World,
 } from '@flotilla/simulator';
-import { type FaultName, faults } from 'flotilla/engine';
+import type { FaultName } from 'flotilla/engine';
+import { faults } from 'flotilla/internal';
 import { Bank } from './bank/contracts.ts';
 import { atRandom } from './rewinds.sim.ts';
 import { projections } from './scores.sim.ts';

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { checkConvergence } from '@flotilla/checkers';
 import { type Simulation, simulation, type World } from '@flotilla/simulator';
-import { type FaultName, faults } from 'flotilla/engine';
+import type { FaultName } from 'flotilla/engine';
+import { faults } from 'flotilla/internal';
 import { Guests } from './guests/contracts.ts';
 
 const app = import.meta.resolve('./guests/app.ts');

@@ -5,7 +5,8 @@ import {
 	simulation,
 	type World,
 } from '@flotilla/simulator';
-import { type FaultName, faults } from 'flotilla/engine';
+import type { FaultName } from 'flotilla/engine';
+import { faults } from 'flotilla/internal';
 import { Bank } from './bank/contracts.ts';
 import { bank } from './bank.sim.ts';
 import { parking } from './parking.sim.ts';

@@ -3,7 +3,7 @@ import { globSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { runBatch, type SeedRun } from '@flotilla/simulator';
-import { type PlatformState, platformStates } from 'flotilla/engine';
+import { type PlatformState, platformStates } from 'flotilla/internal';
 
 /** A state that needs more seeds is as good as untested: it needs a scenario that aims at it. */
 const SEEDS_MAX = 10;

@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { test } from 'node:test';
 import { app, contract, type Service, service } from 'flotilla';
+import { migrateApp } from 'flotilla/internal/run';
 import { locks } from 'flotilla/locks';
-import { migrateApp } from 'flotilla/run';
 import { testChangingFeatures, testEarlierRelease } from './testing-releases.ts';
 
 testChangingFeatures('SQLite', async () => [{}]);

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { nodeHost } from 'flotilla/engine';
-import { inspectMembers } from 'flotilla/replication';
+import { inspectMembers } from 'flotilla/internal/replication';
 import { run, staticRegistry } from 'flotilla/run';
 import connect from 'postgres';
 import type { Subject } from '../harness/subject.ts';

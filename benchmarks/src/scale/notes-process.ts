@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { postgres } from '@flotilla/postgres';
 import { app, contract, type FlotillaError, service } from 'flotilla';
-import { isAdmissionRejection } from 'flotilla/gateway';
+import { isAdmissionRejection } from 'flotilla/internal';
 import { run } from 'flotilla/run';
 import { z } from 'zod';
 import { serveParent } from '../harness/child-process.ts';

@@ -1,5 +1,5 @@
 import { app, contract, service } from 'flotilla';
-import { TraceContext } from 'flotilla/gateway';
+import { TraceContext } from 'flotilla/internal';
 import type { Subject } from '../harness/subject.ts';
 import { runWithScratch } from '../load/run-with-scratch.ts';
 import { startWithScratch } from '../load/scratch.ts';

@@ -2,7 +2,8 @@ import assert from 'node:assert/strict';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { NodeDatabases, nodeHost } from 'flotilla/engine';
+import { nodeHost } from 'flotilla/engine';
+import { NodeDatabases } from 'flotilla/internal';
 import { serviceSuite } from './service-suite.ts';
 
 const { clock, random } = nodeHost();

@@ -2,7 +2,8 @@ import assert from 'node:assert/strict';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { NodeDatabases, nodeHost, type RandomSource } from 'flotilla/engine';
+import { nodeHost, type RandomSource } from 'flotilla/engine';
+import { NodeDatabases } from 'flotilla/internal';
 import { type DatabaseUnderTest, databaseSuite } from './database-suite.ts';
 
 const { clock } = nodeHost();

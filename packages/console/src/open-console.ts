@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
-import { readTextFile } from 'flotilla/engine';
+import { readTextFile } from 'flotilla/internal';
 import type { ConsoleOptions } from './options.ts';
 
 const RETRY_MS = 5_000;

@@ -33,13 +33,6 @@ export {
 	pages,
 } from './admin/client.ts';
 export {
-	describeOperations,
-	type InputField,
-	inputFields,
-	parseInput,
-	tableOfItems,
-} from './admin/command-line.ts';
-export {
 	type AdminContract,
 	type AdminDefinition,
 	type AdminOperation,

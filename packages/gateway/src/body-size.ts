@@ -1,4 +1,4 @@
-import { type JsonSchema, resolveReference } from 'flotilla/gateway';
+import { type JsonSchema, resolveReference } from 'flotilla/internal';
 import type { GatewayLimits } from './limits.ts';
 
 /** The size of a JSON body. */

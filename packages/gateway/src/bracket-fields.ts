@@ -6,7 +6,7 @@ import {
 	type JsonSchema,
 	keySchemas,
 	knownFields,
-} from 'flotilla/gateway';
+} from 'flotilla/internal';
 import type { Query } from './query-string.ts';
 import { shortened } from './strict-json.ts';
 import { textReader } from './text-fields.ts';

@@ -3,7 +3,7 @@ import type { Socket } from 'node:net';
 import { Budget } from '@flotilla/http';
 import type { Clock } from 'flotilla/engine';
 import { BackgroundTask } from 'flotilla/feature';
-import { type AdmissionControl, InFlight, RateLimiter } from 'flotilla/gateway';
+import { type AdmissionControl, InFlight, RateLimiter } from 'flotilla/internal';
 import type { Fleet } from 'flotilla/run';
 import type { ClientAddresses } from './client-address.ts';
 import type { Outgoing } from './exchange.ts';

@@ -1,6 +1,6 @@
 import { malformed, type RequestHead } from '@flotilla/http';
 import type { Consistency } from 'flotilla';
-import { isConsistency, Seen } from 'flotilla/gateway';
+import { isConsistency, Seen } from 'flotilla/internal';
 import type { Outgoing } from './exchange.ts';
 import { fixedLimits } from './limits.ts';
 

@@ -1,5 +1,5 @@
 import type { Deprecation } from 'flotilla';
-import type { Operation } from 'flotilla/gateway';
+import type { Operation } from 'flotilla/internal';
 import type { Outgoing } from './exchange.ts';
 
 /**

@@ -1,6 +1,6 @@
 import { malformed } from '@flotilla/http';
 import { FlotillaError } from 'flotilla';
-import { isAdmissionRejection } from 'flotilla/gateway';
+import { isAdmissionRejection } from 'flotilla/internal';
 import type { Verifier } from './credentials/verifier.ts';
 import { addGatewayRoutes, type GatewayRoute } from './gateway-routes.ts';
 import type { GraphqlHandler } from './graphql/graphql-handler.ts';

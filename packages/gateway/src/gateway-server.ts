@@ -4,7 +4,7 @@ import type { Duplex } from 'node:stream';
 import { hasBody, isHandshake, malformedHead, nodeHttp } from '@flotilla/http';
 import type { Forwarder } from '@flotilla/http/proxy';
 import { FlotillaError } from 'flotilla';
-import { ProcessAdmission } from 'flotilla/gateway';
+import { ProcessAdmission } from 'flotilla/internal';
 import type { Fleet } from 'flotilla/run';
 import { GatewayBudgets } from './budgets/gateway-budgets.ts';
 import { Connections } from './connections.ts';

@@ -3,9 +3,8 @@ import { readFile } from 'node:fs/promises';
 import type { Socket } from 'node:net';
 import { createServer, type Server, type TLSSocket } from 'node:tls';
 import { FlotillaError } from 'flotilla';
-import { decodeText } from 'flotilla/engine';
 import { BackgroundTask } from 'flotilla/feature';
-import { RateLimiter } from 'flotilla/gateway';
+import { decodeText, RateLimiter } from 'flotilla/internal';
 import type { Fleet, TlsOptions } from 'flotilla/run';
 import { fixedLimits, type GatewayLimits } from './limits.ts';
 

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { FlotillaError } from 'flotilla';
 import type { Databases, RateStore } from 'flotilla/engine';
-import type { ContractsLock } from 'flotilla/gateway';
+import type { ContractsLock } from 'flotilla/internal';
 import type { Fleet } from 'flotilla/run';
 import { ClientAddresses } from './client-address.ts';
 import { TokenSources } from './credentials/token-sources.ts';

@@ -1,5 +1,5 @@
 import { type Contract, FlotillaError } from 'flotilla';
-import { definitionOf, type Operation } from 'flotilla/gateway';
+import { definitionOf, type Operation } from 'flotilla/internal';
 
 /** The header, in lower case, in which the clients of an operation send their key. An imported API may have its own. */
 export function keyHeaderOf(contract: Contract, operation: Operation): string {

@@ -1,5 +1,5 @@
 import { FlotillaError } from 'flotilla';
-import { type LimitValues, limitTable, resolveLimitTable } from 'flotilla/engine';
+import { type LimitValues, limitTable, resolveLimitTable } from 'flotilla/internal';
 
 const ownLimits = {
 	bodyBytes: {

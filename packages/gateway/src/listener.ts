@@ -1,6 +1,6 @@
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
 import { FlotillaError } from 'flotilla';
-import { inEmptyContext } from 'flotilla/engine';
+import { inEmptyContext } from 'flotilla/internal';
 import { fixedLimits, type GatewayLimits, resolveGatewayLimits } from './limits.ts';
 
 /** The address of a gateway that starts later. */

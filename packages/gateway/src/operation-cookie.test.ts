@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { app, contract, service } from 'flotilla';
 import { nodeHost } from 'flotilla/engine';
-import { openApiDocument } from 'flotilla/gateway';
+import { openApiDocument } from 'flotilla/internal';
 import { run } from 'flotilla/run';
 import { z } from 'zod';
 import { type Gateway, gateway } from './gateway.ts';

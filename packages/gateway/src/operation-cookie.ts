@@ -1,6 +1,6 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { type Contract, FlotillaError } from 'flotilla';
-import { allowedTypes, cookieName, knownFields, type Operation } from 'flotilla/gateway';
+import { allowedTypes, cookieName, knownFields, type Operation } from 'flotilla/internal';
 import { cookieValue } from './cookies.ts';
 import { type CrossOrigin, rejectForged } from './cross-origin.ts';
 import type { Route } from './routes.ts';

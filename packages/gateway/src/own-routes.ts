@@ -1,4 +1,4 @@
-import { openApiDocument } from 'flotilla/gateway';
+import { openApiDocument } from 'flotilla/internal';
 import type { HandlerParts } from './handler-parts.ts';
 import type { RequestContext, ResponseHeaders } from './request-context.ts';
 import { errorSchemaOf } from './responses/error-format.ts';

@@ -1,5 +1,5 @@
 import { errorTable, isDeclaredError, isFlotillaError } from 'flotilla';
-import { type Issue, isErrorCode, type Operation } from 'flotilla/gateway';
+import { type Issue, isErrorCode, type Operation } from 'flotilla/internal';
 import { fixedLimits } from './limits.ts';
 import type { Reachable } from './reachable.ts';
 import { entityTag } from './responses/entity-tag.ts';

@@ -1,4 +1,4 @@
-import type { Operation } from 'flotilla/gateway';
+import type { Operation } from 'flotilla/internal';
 
 /** The aim of a request: an operation, or a route beside the contracts, which has no kind. */
 export interface Reachable {

@@ -2,7 +2,7 @@ import type { ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import { nodeHttp } from '@flotilla/http';
 import { type ErrorCode, FlotillaError } from 'flotilla';
-import { uuidV7 } from 'flotilla/gateway';
+import { uuidV7 } from 'flotilla/internal';
 import type { HandlerParts } from './handler-parts.ts';
 import { fixedLimits } from './limits.ts';
 import { problemOf } from './problem.ts';

@@ -8,7 +8,7 @@ import {
 	type Operation,
 	type SpanShape,
 	TraceContext,
-} from 'flotilla/gateway';
+} from 'flotilla/internal';
 import type { Fleet } from 'flotilla/run';
 import { clientOf } from './budgets/client.ts';
 import type { GatewayBudgets } from './budgets/gateway-budgets.ts';

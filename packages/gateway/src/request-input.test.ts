@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { contract, isFlotillaError, type Schema } from 'flotilla';
-import type { Issue } from 'flotilla/gateway';
+import type { Issue } from 'flotilla/internal';
 import { z } from 'zod';
 import { parseQuery } from './query-string.ts';
 import { RequestInput } from './request-input.ts';

@@ -12,7 +12,7 @@ import {
 	type Operation,
 	placeOf,
 	unknownFields,
-} from 'flotilla/gateway';
+} from 'flotilla/internal';
 import { BracketFields } from './bracket-fields.ts';
 import type { Query } from './query-string.ts';
 import { isObject, rejectMarked, shortened } from './strict-json.ts';

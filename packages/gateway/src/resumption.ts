@@ -1,5 +1,5 @@
 import { FlotillaError } from 'flotilla';
-import { allowedTypes, knownFields } from 'flotilla/gateway';
+import { allowedTypes, knownFields } from 'flotilla/internal';
 import { eventText } from './event-stream.ts';
 import type { Route } from './routes.ts';
 

@@ -1,6 +1,6 @@
 import type { Contract } from 'flotilla';
 import { FlotillaError } from 'flotilla';
-import { checkHttp, type HttpOperation, type Operation } from 'flotilla/gateway';
+import { checkHttp, type HttpOperation, type Operation } from 'flotilla/internal';
 import { keyHeaderOf } from './idempotency-key.ts';
 import { reachableOperations } from './pipeline/operation-pipeline.ts';
 import { RequestInput } from './request-input.ts';

@@ -1,7 +1,7 @@
 // A fixed segment wins against a field, so `DELETE /files/{id}` with the id `all` would reach `DELETE /files/all`.
 import { malformed } from '@flotilla/http';
 import { FlotillaError } from 'flotilla';
-import { fitsAny, knownFields, type Operation, routeTagOf } from 'flotilla/gateway';
+import { fitsAny, knownFields, type Operation, routeTagOf } from 'flotilla/internal';
 import { type GatewayRoute, proxiedMethods } from './gateway-routes.ts';
 import { RouteTable, type Serve } from './route-table.ts';
 import type { Endpoint } from './routes.ts';

@@ -1,7 +1,7 @@
 import { isUtf8 } from 'node:buffer';
 import { malformed } from '@flotilla/http';
 import { isFlotillaError } from 'flotilla';
-import { parseForeignJson, roundingProblem } from 'flotilla/gateway';
+import { parseForeignJson, roundingProblem } from 'flotilla/internal';
 import type { BodySize } from './body-size.ts';
 
 /**

@@ -6,7 +6,7 @@ import {
 	itemSchemas,
 	knownFields,
 	type Operation,
-} from 'flotilla/gateway';
+} from 'flotilla/internal';
 import { rejectRounded, shortened } from './strict-json.ts';
 
 /** Converts the texts of a path, a query, a header or a form to the value of one field. */

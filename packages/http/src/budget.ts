@@ -1,4 +1,4 @@
-import { InFlight } from 'flotilla/gateway';
+import { InFlight } from 'flotilla/internal';
 
 /** The names under which a client is charged. */
 export interface Client {

@@ -4,7 +4,7 @@
  * @module
  */
 
-import { Branch } from 'flotilla/engine';
+import { Branch } from 'flotilla/internal';
 import { type Binding, binding, checkDialect, type Handle } from './binding.ts';
 import { Connection } from './connection.ts';
 import { PgPool } from './pg/pool.ts';

@@ -26,6 +26,10 @@ const WITHOUT_INTERFACE = new Set([
 	'@flotilla/server/cli',
 	'@flotilla/server/project',
 	'@flotilla/server/settings',
+	'flotilla/internal',
+	'flotilla/internal/admin',
+	'flotilla/internal/replication',
+	'flotilla/internal/run',
 ]);
 
 /**

@@ -5,7 +5,7 @@ import { after, test } from 'node:test';
 import { postgres } from '@flotilla/postgres';
 import { backUp, move, restore } from '@flotilla/server/backup';
 import { app, contract, service } from 'flotilla';
-import { migrateApp } from 'flotilla/run';
+import { migrateApp } from 'flotilla/internal/run';
 import { inDatabase, openPlaces, skip, url } from './testing-places.ts';
 
 const places = openPlaces();

@@ -12,7 +12,8 @@ import { postgres } from '@flotilla/postgres';
 import { backUp, type CopyProgress, move, restore } from '@flotilla/server/backup';
 import { app, contract, service } from 'flotilla';
 import type { Databases } from 'flotilla/engine';
-import { migrateApp, run } from 'flotilla/run';
+import { migrateApp } from 'flotilla/internal/run';
+import { run } from 'flotilla/run';
 import { eventually } from '../../../examples/shop/app/src/testing-shop.ts';
 import {
 	startPooler,

@@ -3,7 +3,7 @@ import { after, test } from 'node:test';
 import { postgres } from '@flotilla/postgres';
 import { backUp, restore } from '@flotilla/server/backup';
 import { app, contract, service } from 'flotilla';
-import { migrateApp } from 'flotilla/run';
+import { migrateApp } from 'flotilla/internal/run';
 import pg from 'pg';
 import { administer, dropDatabases, openPlaces, skip, url } from './testing-places.ts';
 

@@ -5,8 +5,9 @@ import { join } from 'node:path';
 import { postgres } from '@flotilla/postgres';
 import type { App } from 'flotilla';
 import type { Databases } from 'flotilla/engine';
+import { migrateApp, openAppDatabases } from 'flotilla/internal/run';
 import { replicated } from 'flotilla/replication';
-import { type Fleet, migrateApp, openAppDatabases, run } from 'flotilla/run';
+import { type Fleet, run } from 'flotilla/run';
 import pg from 'pg';
 import { freeAddresses } from '../../../packages/flotilla/src/features/consensus/testing-group.ts';
 

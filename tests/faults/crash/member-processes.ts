@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { type Address, nodeHost } from 'flotilla/engine';
-import { inspectMembers } from 'flotilla/replication';
+import { inspectMembers } from 'flotilla/internal/replication';
 import { freePort } from '../../../benchmarks/src/load/ports.ts';
 import { until } from '../../../packages/flotilla/src/features/consensus/testing-group.ts';
 import { linkTo } from '../../features/locks/testing-servers.ts';

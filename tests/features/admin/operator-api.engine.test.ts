@@ -9,11 +9,11 @@ import {
 	adminClient,
 	allPages,
 	connectAdmin,
-	describeOperations,
 	EventsAdmin,
 	JobsAdmin,
 	ProcessesAdmin,
 } from 'flotilla/admin';
+import { describeOperations } from 'flotilla/internal/admin';
 import { run } from 'flotilla/run';
 import { z } from 'zod';
 import { NotesAdmin, notes } from '../../../packages/flotilla/src/admin/testing-notes.ts';

@@ -7,7 +7,7 @@ import { Console } from '@flotilla/console/contract';
 import { openCollector } from '@flotilla/opentelemetry/collector';
 import * as fc from 'fast-check';
 import { httpClient } from 'flotilla/client';
-import { TraceContext } from 'flotilla/gateway';
+import { TraceContext } from 'flotilla/internal';
 import { Agent, request } from 'undici';
 import { flotilla } from '../../../packages/cli/src/sim/testing-command.ts';
 import { decodeJson, encode } from '../../../packages/opentelemetry/src/otlp/codec.ts';

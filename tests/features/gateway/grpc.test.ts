@@ -10,7 +10,7 @@ import { bearerToken, type Gateway, gateway } from '@flotilla/gateway';
 import { Client, compressionAlgorithms, credentials, type ServiceError } from '@grpc/grpc-js';
 import { shop } from '@shop/app';
 import { app, contract, service, stream } from 'flotilla';
-import { allowedTypes, capitalized, knownFields } from 'flotilla/gateway';
+import { allowedTypes, capitalized, knownFields } from 'flotilla/internal';
 import { type Fleet, run } from 'flotilla/run';
 import { z } from 'zod';
 import { detailsOf, fieldsOf, ReflectingClient } from './testing-grpc.ts';

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { type AddressInfo, connect, createServer } from 'node:net';
 import { after, before, describe, test } from 'node:test';
 import { gateway } from '@flotilla/gateway';
-import type { Operation } from 'flotilla/gateway';
+import type { Operation } from 'flotilla/internal';
 import {
 	openTestGateway,
 	type TestGateway,

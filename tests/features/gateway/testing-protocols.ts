@@ -8,7 +8,7 @@ import { once } from 'node:events';
 import { connect, constants } from 'node:http2';
 import { text } from 'node:stream/consumers';
 import type { ServiceError } from '@grpc/grpc-js';
-import { capitalized, knownFields, type Operation } from 'flotilla/gateway';
+import { capitalized, knownFields, type Operation } from 'flotilla/internal';
 import { Agent, request } from 'undici';
 import { detailsOf, errorInfoOf, ReflectingClient } from './testing-grpc.ts';
 

@@ -12,7 +12,7 @@ import {
 } from '@grpc/grpc-js';
 import * as fc from 'fast-check';
 import { app, contract } from 'flotilla';
-import { compareLocks, lockContracts } from 'flotilla/gateway';
+import { compareLocks, lockContracts } from 'flotilla/internal';
 import { double } from 'flotilla/testing';
 import { openApp } from '../gateway/testing-library.ts';
 import { grpcClient, grpcServer, type Message, serviceIn } from './testing-peers.ts';

@@ -8,7 +8,7 @@ import {
 	lockContracts,
 	type Operation,
 	openApiDocument,
-} from 'flotilla/gateway';
+} from 'flotilla/internal';
 import { z } from 'zod';
 import shop from '../../../examples/shop/app/src/app.ts';
 import { exportedProto } from '../../../packages/cli/src/contract/export-proto.ts';

@@ -7,7 +7,7 @@ import {
 	PeerAuthentication,
 } from '@kubernetes-models/istio/security.istio.io/v1';
 import * as fc from 'fast-check';
-import type { Operation } from 'flotilla/gateway';
+import type { Operation } from 'flotilla/internal';
 import { contracts, Products, policy, TestMesh } from './testing-mesh.ts';
 import { allows } from './testing-other-meshes.ts';
 

@@ -3,8 +3,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { FlotillaError, Principal } from 'flotilla';
-import { type LogRecord, NodeCryptography } from 'flotilla/engine';
-import type { Operation } from 'flotilla/gateway';
+import type { LogRecord } from 'flotilla/engine';
+import type { Operation } from 'flotilla/internal';
+import { NodeCryptography } from 'flotilla/internal';
 import type { TlsOptions } from 'flotilla/run';
 import { ControlState } from '../../../packages/mesh/src/control/control-state.ts';
 import type { ControlClient } from '../../../packages/mesh/src/control/messages.ts';

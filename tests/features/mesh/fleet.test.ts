@@ -6,7 +6,8 @@ import { type AddressInfo, connect } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
 import { meshLimits, meshProxy, storedIdentity } from '@flotilla/mesh';
-import { inspectMembers, replicated } from 'flotilla/replication';
+import { inspectMembers } from 'flotilla/internal/replication';
+import { replicated } from 'flotilla/replication';
 import { staticRegistry } from 'flotilla/run';
 import { freePorts } from '../../../benchmarks/src/load/ports.ts';
 import {

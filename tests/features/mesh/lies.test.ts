@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { after, test } from 'node:test';
 import { connect } from 'node:tls';
-import { connectingTls, type Mesh } from 'flotilla/engine';
+import { connectingTls, type Mesh } from 'flotilla/internal';
 import { type Address, staticRegistry } from 'flotilla/run';
 import { decodeRequest } from '../../../packages/flotilla/src/call/call-request.ts';
 import { rawCall } from '../../../packages/flotilla/src/call/testing-request.ts';

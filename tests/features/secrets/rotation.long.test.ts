@@ -5,10 +5,10 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { app, contract, service } from 'flotilla';
 import { adminClient, connectAdmin, ProcessesAdmin } from 'flotilla/admin';
 import { nodeHost } from 'flotilla/engine';
+import { checkOptions } from 'flotilla/internal/run';
 import { replicated } from 'flotilla/replication';
 import {
 	type Address,
-	checkOptions,
 	type Fleet,
 	type RunOptions,
 	run,

@@ -9,7 +9,8 @@ import { inspect } from 'node:util';
 import { type App, app, contract, olderVersion, service } from 'flotilla';
 import { adminClient, SagasAdmin } from 'flotilla/admin';
 import { nodeHost } from 'flotilla/engine';
-import { type Fleet, type RunOptions, run, sagaChecker, staticRegistry } from 'flotilla/run';
+import { sagaChecker } from 'flotilla/internal/run';
+import { type Fleet, type RunOptions, run, staticRegistry } from 'flotilla/run';
 import { z } from 'zod';
 
 const [OLD, NEW] = ['the first encryption key', 'the second encryption key'];

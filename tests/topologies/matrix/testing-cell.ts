@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { serveMesh } from '@flotilla/mesh';
 import { UsageError } from '@flotilla/server/cli';
-import { lockContracts } from 'flotilla/gateway';
+import { lockContracts } from 'flotilla/internal';
 import { freePorts } from '../../../benchmarks/src/load/ports.ts';
 import { deploy } from '../../../packages/cli/src/deploy/deploy.ts';
 import { RunningCommand } from '../../../packages/cli/src/run/testing-running-command.ts';

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { createServer, type RequestListener } from 'node:http';
 import { type TestContext, test } from 'node:test';
 import { contract } from 'flotilla';
-import { openApiDocument } from 'flotilla/gateway';
+import { openApiDocument } from 'flotilla/internal';
 import { z } from 'zod';
 import { GREETER } from '../run/testing-greeter.ts';
 import { RunningCommand } from '../run/testing-running-command.ts';

@@ -1,6 +1,6 @@
 import { duration, exitCodes, Interruption, printRows, UsageError } from '@flotilla/server/cli';
 import { serverEvents } from 'flotilla/client';
-import { parseForeignJson, roundingProblem } from 'flotilla/gateway';
+import { parseForeignJson, roundingProblem } from 'flotilla/internal';
 import { boundedBytes, boundedText } from './bounded-text.ts';
 import { type DescribedOperation, findOperation, operationsOf } from './openapi-operations.ts';
 import { type CallRequest, requestOf } from './request.ts';
@@ -83,7 +83,7 @@ export async function readInput(
 
 async function standardInput(): Promise<string> {
 	const name = 'Standard input';
-	const { decodeText } = await import('flotilla/engine');
+	const { decodeText } = await import('flotilla/internal');
 	return decodeText(await boundedBytes(process.stdin, name), name);
 }
 

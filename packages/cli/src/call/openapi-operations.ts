@@ -77,7 +77,7 @@ export async function findOperation(
 	const service = id.split('.')[0] ?? '';
 	const ofService = ids.filter((one) => one.startsWith(`${service}.`));
 	const services = [...new Set(ids.map((one) => one.split('.')[0]))];
-	const { nearest } = await import('flotilla/gateway');
+	const { nearest } = await import('flotilla/internal');
 	const candidate = nearest(id, ofService.length > 0 ? ofService : ids);
 	const question = candidate === undefined ? '' : ` Did you mean ${candidate}?`;
 	const list =

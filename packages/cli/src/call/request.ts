@@ -1,6 +1,6 @@
 import { UsageError } from '@flotilla/server/cli';
 import { contractMediaType, tokenHeader } from 'flotilla/client';
-import { routeTagOf } from 'flotilla/gateway';
+import { routeTagOf } from 'flotilla/internal';
 import type { DescribedOperation } from './openapi-operations.ts';
 
 /** The arguments for `fetch`. */

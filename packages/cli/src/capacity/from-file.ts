@@ -1,5 +1,5 @@
 import { UsageError } from '@flotilla/server/cli';
-import { readTextFile } from 'flotilla/engine';
+import { readTextFile } from 'flotilla/internal';
 import type { Usage } from '../load/usage.ts';
 import type { Measurement } from './plan.ts';
 

@@ -4,7 +4,7 @@ import type { ConsoleOptions } from '@flotilla/console';
 import { openCollector } from '@flotilla/opentelemetry/collector';
 import { followSecret, UsageError, warn } from '@flotilla/server/cli';
 import { telemetryDirectory } from '@flotilla/server/project';
-import { checkTokens, readTextFile } from 'flotilla/engine';
+import { checkTokens, readTextFile } from 'flotilla/internal';
 import { main } from 'flotilla/run';
 import { serveConsole } from '../console/serve.ts';
 import { isLoopback } from '../dev/developer.ts';

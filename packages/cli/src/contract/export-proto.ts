@@ -1,7 +1,7 @@
 import { protoFileOf } from '@flotilla/gateway/proto-file';
 import { UsageError } from '@flotilla/server/cli';
 import type { Contract } from 'flotilla';
-import type { ContractsLock } from 'flotilla/gateway';
+import type { ContractsLock } from 'flotilla/internal';
 import { withRules } from './import/proto/rules-comment.ts';
 
 /** @throws {UsageError} Not exactly one of the contracts has a gRPC service. */

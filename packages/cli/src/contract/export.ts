@@ -2,14 +2,14 @@ import { exitCodes, findProject, UsageError } from '@flotilla/server/cli';
 import { findContracts, lockPath, readLock } from '@flotilla/server/project';
 import { readSettings } from '@flotilla/server/settings';
 import type { Contract } from 'flotilla';
-import { readTextFile } from 'flotilla/engine';
 import {
 	asyncApiDocument,
 	type DocumentOptions,
 	jsonSchemaDocument,
 	type OpenApiOptions,
 	openApiDocument,
-} from 'flotilla/gateway';
+	readTextFile,
+} from 'flotilla/internal';
 import { firstDifference } from './first-difference.ts';
 import { writeText } from './write-text.ts';
 

@@ -7,16 +7,16 @@ import {
 	parseLock,
 	readLock,
 } from '@flotilla/server/project';
-import { decodeText } from 'flotilla/engine';
 import { lockAggregates } from 'flotilla/event-sourcing';
 import {
 	type ContractChange,
 	type ContractsLock,
 	compareLocks,
+	decodeText,
 	lockContracts,
 	type Party,
 	parties,
-} from 'flotilla/gateway';
+} from 'flotilla/internal';
 import { firstDifference } from './first-difference.ts';
 import { writeLock } from './write-lock.ts';
 

@@ -1,6 +1,6 @@
 import { contractsIn, lockPath, readLock } from '@flotilla/server/project';
 import type { App } from 'flotilla';
-import { addFields, type ContractsLock } from 'flotilla/gateway';
+import { addFields, type ContractsLock } from 'flotilla/internal';
 import { writeText } from './write-text.ts';
 
 /** The width of a line of the file, and that of a tab in it. */

@@ -1,7 +1,7 @@
 import { existsSync, globSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { UsageError } from '@flotilla/server/cli';
-import { readTextFile } from 'flotilla/engine';
+import { readTextFile } from 'flotilla/internal';
 import { stringify } from 'yaml';
 import { writeText } from '../contract/write-text.ts';
 

@@ -14,7 +14,7 @@ import {
 	WAYS_OUT,
 } from '@flotilla/server/project';
 import type { App } from 'flotilla';
-import { namesFile, storesSecrets } from 'flotilla/engine';
+import { namesFile, storesSecrets } from 'flotilla/internal';
 import { LAUNCHER } from '../build/layout.ts';
 
 /** Everything that the files of a deployment are made from. It holds no secret. */

@@ -2,7 +2,7 @@ import { dirname } from 'node:path';
 import { exampleOf, type JsonObject } from '@flotilla/api-page';
 import { shellWord, shownPath, upwards } from '@flotilla/server/cli';
 import type { Contract } from 'flotilla';
-import { knownFields, type Operation } from 'flotilla/gateway';
+import { knownFields, type Operation } from 'flotilla/internal';
 
 /** Among this many operations, at least one can be called. */
 const TRIED_MAX = 100;

@@ -9,7 +9,7 @@ import {
 	shownPath,
 	WatchedFiles,
 } from '@flotilla/server/cli';
-import { LogView } from 'flotilla/run';
+import { LogView } from 'flotilla/internal';
 import { type DevMessage, type DevRequest, DRAIN_MS, type RunningMessage } from './messages.ts';
 
 /** How many of the changed files a message names. */

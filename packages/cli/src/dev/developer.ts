@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { BlockList, isIPv6 } from 'node:net';
 import { bearerToken, type Verifier } from '@flotilla/gateway';
 import { DEVELOPER_TOKEN_FILE } from '@flotilla/server/cli';
-import { scopesOf } from 'flotilla/gateway';
+import { scopesOf } from 'flotilla/internal';
 import { type Fleet, readWhole, writeWhole } from 'flotilla/run';
 
 const loopback = new BlockList();

@@ -14,14 +14,15 @@ import {
 import { findContracts } from '@flotilla/server/project';
 import { readSettings } from '@flotilla/server/settings';
 import { type AdminClient, adminClient, allPages, MembersAdmin } from 'flotilla/admin';
-import { nodeHost, secretReader, withToken } from 'flotilla/engine';
+import { nodeHost } from 'flotilla/engine';
+import { secretReader, withToken } from 'flotilla/internal';
 import {
 	type GroupAccess,
 	inspectMembers,
 	type MemberState,
 	parseMembers,
 	replaceMember,
-} from 'flotilla/replication';
+} from 'flotilla/internal/replication';
 
 type Options = {
 	readonly address?: string;

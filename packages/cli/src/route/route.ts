@@ -2,7 +2,7 @@ import { findRoute } from '@flotilla/gateway';
 import { details, exitCodes, findProject, UsageError } from '@flotilla/server/cli';
 import { findContracts } from '@flotilla/server/project';
 import { readSettings } from '@flotilla/server/settings';
-import { basePathOf } from 'flotilla/gateway';
+import { basePathOf } from 'flotilla/internal';
 
 interface Asked {
 	/** In capitals. */

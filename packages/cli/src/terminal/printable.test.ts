@@ -8,7 +8,7 @@ import { json } from 'node:stream/consumers';
 import { test } from 'node:test';
 import { printable } from '@flotilla/server/cli';
 import { contract } from 'flotilla';
-import { openApiDocument } from 'flotilla/gateway';
+import { openApiDocument } from 'flotilla/internal';
 import { flotilla, inDirectory } from '../sim/testing-command.ts';
 
 test('untrusted text can neither steer the terminal nor reverse a line', () => {

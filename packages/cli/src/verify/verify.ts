@@ -9,7 +9,7 @@ import {
 	verifyHistory,
 } from '@flotilla/checkers';
 import { exitCodes, paint, printRows, shownPath, UsageError } from '@flotilla/server/cli';
-import { readTextFile } from 'flotilla/engine';
+import { readTextFile } from 'flotilla/internal';
 import { writeText } from '../contract/write-text.ts';
 
 /** The arguments of `flotilla verify`. */

@@ -1,6 +1,6 @@
 import { FlotillaError } from 'flotilla';
 import type { LockStore } from 'flotilla/engine';
-import { rejectUnknownOptions } from 'flotilla/engine';
+import { rejectUnknownOptions } from 'flotilla/internal';
 import { JsonGateway } from './json-gateway.ts';
 import { etcdLocks } from './locks.ts';
 

@@ -8,7 +8,7 @@ import type {
 	FollowOptions,
 	PublishedEvent,
 } from 'flotilla/engine';
-import { rejectUnknownOptions } from 'flotilla/engine';
+import { rejectUnknownOptions } from 'flotilla/internal';
 import { follow } from './follow.ts';
 import { Gaps } from './gaps.ts';
 import { isTooLarge, publishError, tooLarge, unlessMissing } from './nats-errors.ts';

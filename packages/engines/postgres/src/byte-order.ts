@@ -10,7 +10,7 @@ import {
 	itemsAt,
 	splitScript,
 	type Token,
-} from 'flotilla/engine';
+} from 'flotilla/internal';
 
 const COLLATE = ' collate "C"';
 const TEXT = 'text|varchar|char|character';

@@ -2,7 +2,7 @@ import { readFile } from 'node:fs/promises';
 import type { Duplex } from 'node:stream';
 import type { SecureVersion, ConnectionOptions as TlsOptions } from 'node:tls';
 import { FlotillaError } from 'flotilla';
-import { toolPrefix } from 'flotilla/engine';
+import { toolPrefix } from 'flotilla/internal';
 import pg from 'pg';
 
 /** The default timeout for connecting to a server that does not respond. */

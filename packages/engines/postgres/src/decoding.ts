@@ -1,11 +1,6 @@
 import { FlotillaError } from 'flotilla';
-import {
-	exactNumber,
-	type SqlRow,
-	type TextKind,
-	type TypedText,
-	typedText,
-} from 'flotilla/engine';
+import type { SqlRow, TextKind, TypedText } from 'flotilla/engine';
+import { exactNumber, typedText } from 'flotilla/internal';
 import { parse } from 'postgres-array';
 import { BOX_ARRAY, elementTypes, textTypes, types } from './type-ids.ts';
 

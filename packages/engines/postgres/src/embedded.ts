@@ -5,15 +5,8 @@
  */
 
 import type { Duplex } from 'node:stream';
-import {
-	type Database,
-	defaultLimits,
-	endOfTurn,
-	nodeHost,
-	type OpenDatabaseOptions,
-	ServerDatabase,
-	schemaOf,
-} from 'flotilla/engine';
+import { type Database, nodeHost, type OpenDatabaseOptions, ServerDatabase } from 'flotilla/engine';
+import { defaultLimits, endOfTurn, schemaOf } from 'flotilla/internal';
 import { PostgresConnection } from './connection.ts';
 import { isStale } from './postgres-errors.ts';
 import { claimSchema, PLATFORM_SCHEMA, searchPathFor } from './schemas.ts';

@@ -1,4 +1,5 @@
-import { isSameDecimal, type SqlValue } from 'flotilla/engine';
+import type { SqlValue } from 'flotilla/engine';
+import { isSameDecimal } from 'flotilla/internal';
 import { fitsReal } from './reals.ts';
 import { elementTypes, textTypes, types } from './type-ids.ts';
 

@@ -2,7 +2,7 @@
 // because those change.
 
 import { FlotillaError, isFlotillaError, sql } from 'flotilla';
-import { blockingMarks } from 'flotilla/engine';
+import { blockingMarks } from 'flotilla/internal';
 import type { PostgresConnection } from './connection.ts';
 import { codeOf, NO_SUCH_DATABASE } from './postgres-errors.ts';
 import { findPlatformSchema, type PlatformSchemas } from './schemas.ts';

@@ -6,7 +6,7 @@ import { after, before, describe, test } from 'node:test';
 import * as fc from 'fast-check';
 import { app, contract, json, type Migration, service, sql } from 'flotilla';
 import type { DatabaseDeclaration, Databases, SqlStatement } from 'flotilla/engine';
-import { migrateApp, openAppDatabases } from 'flotilla/run';
+import { migrateApp, openAppDatabases } from 'flotilla/internal/run';
 import { postgres } from './postgres-databases.ts';
 import { runAsAdministrator as ask, type TestServers, testServers } from './testing-server.ts';
 

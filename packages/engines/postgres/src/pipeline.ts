@@ -1,5 +1,5 @@
 import type { FlotillaError } from 'flotilla';
-import { endOfTurn } from 'flotilla/engine';
+import { endOfTurn } from 'flotilla/internal';
 import type { Client, Connection } from 'pg';
 import { serialize } from 'pg-protocol';
 import type { ResultColumn, ResultFields } from './decoding.ts';

@@ -1,23 +1,25 @@
 import { FlotillaError, isFlotillaError, sql } from 'flotilla';
 import {
 	type AutocommitSession,
-	connectionsPerService,
 	type Database,
 	type DatabaseDeclaration,
 	type DatabaseInspection,
 	type Databases,
-	defaultLimits,
-	endOfTurn,
-	type Limits,
 	nodeHost,
 	type OpenDatabaseOptions,
 	type RandomSource,
-	rejectUnknownOptions,
 	type ServerCapacity,
 	ServerDatabase,
 	type ServerDatabaseOptions,
-	schemaOf,
 } from 'flotilla/engine';
+import {
+	connectionsPerService,
+	defaultLimits,
+	endOfTurn,
+	type Limits,
+	rejectUnknownOptions,
+	schemaOf,
+} from 'flotilla/internal';
 import { inByteOrder } from './byte-order.ts';
 import { capacityOf } from './capacity.ts';
 import { convertColumns, hasByteOrder } from './collations.ts';

@@ -1,5 +1,5 @@
 import { type ErrorCode, FlotillaError, isFlotillaError } from 'flotilla';
-import { hostLimits } from 'flotilla/engine';
+import { hostLimits } from 'flotilla/internal';
 
 /** An error of the server (https://www.postgresql.org/docs/15/errcodes-appendix.html). */
 interface ServerError {

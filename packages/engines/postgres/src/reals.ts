@@ -1,4 +1,4 @@
-import { isSameDecimal } from 'flotilla/engine';
+import { isSameDecimal } from 'flotilla/internal';
 
 const single = new Float32Array(1);
 const bitsOfSingle = new Uint32Array(single.buffer);

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { app, type Consistency, contract, service } from 'flotilla';
-import { type Operation, Seen } from 'flotilla/gateway';
+import { type Operation, Seen } from 'flotilla/internal';
 import { run } from 'flotilla/run';
 import connect from 'postgres';
 import { z } from 'zod';

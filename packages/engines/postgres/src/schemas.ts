@@ -1,7 +1,8 @@
 // The schemas of a service that declares PostgreSQL: one for its own tables, and one for those of the platform.
 
 import { FlotillaError, sql } from 'flotilla';
-import { type DatabaseDeclaration, type ServerConnection, schemaOf } from 'flotilla/engine';
+import type { DatabaseDeclaration, ServerConnection } from 'flotilla/engine';
+import { schemaOf } from 'flotilla/internal';
 
 /** The platform's schema in a database that belongs to one service. */
 export const PLATFORM_SCHEMA = 'flotilla';

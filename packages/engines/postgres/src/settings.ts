@@ -1,4 +1,4 @@
-import { hostLimits } from 'flotilla/engine';
+import { hostLimits } from 'flotilla/internal';
 
 /**
  * After this time the server ends a transaction whose client has stopped, and releases its locks before others give up

@@ -1,11 +1,11 @@
+import type { SqlStatement } from 'flotilla/engine';
 import {
 	type Description,
 	descriptionOf,
 	hostLimits,
 	rejectReservedVerb,
-	type SqlStatement,
 	textOf,
-} from 'flotilla/engine';
+} from 'flotilla/internal';
 import { declaredType } from './encoding.ts';
 
 /** A statement in PostgreSQL's notation. */

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import type { DatabaseUnderTest } from '@flotilla/conformance';
-import { resolveLimits } from 'flotilla/engine';
+import { resolveLimits } from 'flotilla/internal';
 import type { Limits } from 'flotilla/run';
 import connect from 'postgres';
 import { type PostgresLayout, type PostgresOptions, postgres } from './postgres-databases.ts';

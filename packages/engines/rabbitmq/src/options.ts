@@ -1,5 +1,5 @@
 import { FlotillaError } from 'flotilla';
-import { rejectUnknownOptions } from 'flotilla/engine';
+import { rejectUnknownOptions } from 'flotilla/internal';
 
 /** The server, and the exchanges and queues to create on it. */
 export interface RabbitmqOptions {

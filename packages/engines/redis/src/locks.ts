@@ -2,12 +2,12 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import {
 	decodeClaim,
 	encodeClaim,
-	hostLimits,
 	type LockClaim,
 	type LockQueues,
 	type LockTicket,
 	type QueuedClaim,
 } from 'flotilla/engine';
+import { hostLimits } from 'flotilla/internal';
 import { RedisConnection } from './connection.ts';
 import { HOLDER, LIST, LOCK_KEYS, RELEASE, RENEW, TAKE } from './lock-scripts.ts';
 

@@ -1,6 +1,6 @@
 import { FlotillaError } from 'flotilla';
 import type { LockStore, RateStore } from 'flotilla/engine';
-import { rejectUnknownOptions } from 'flotilla/engine';
+import { rejectUnknownOptions } from 'flotilla/internal';
 import { RedisConnection } from './connection.ts';
 import { RedisLocks } from './locks.ts';
 import { redisRates } from './rates.ts';

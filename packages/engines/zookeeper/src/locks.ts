@@ -1,14 +1,13 @@
 import {
 	decodeClaim,
-	defaultLimits,
 	encodeClaim,
-	hostLimits,
 	type LockClaim,
 	type LockPlace,
 	type LockQueues,
 	type LockTicket,
 	type QueuedClaim,
 } from 'flotilla/engine';
+import { defaultLimits, hostLimits } from 'flotilla/internal';
 import type { Session } from './session.ts';
 import type { Sessions } from './sessions.ts';
 

@@ -1,6 +1,6 @@
 import { FlotillaError } from 'flotilla';
 import type { LockStore } from 'flotilla/engine';
-import { rejectUnknownOptions } from 'flotilla/engine';
+import { rejectUnknownOptions } from 'flotilla/internal';
 import { zooKeeperLocks } from './locks.ts';
 import { Sessions } from './sessions.ts';
 

@@ -1,6 +1,6 @@
 import type { Client } from '@flotilla/http';
 import type { Principal } from 'flotilla';
-import { identityOf } from 'flotilla/gateway';
+import { identityOf } from 'flotilla/internal';
 
 /** The names under which the budgets charge a request. */
 export function clientOf(address: string, principal: Principal | undefined): Client {

@@ -1,5 +1,5 @@
 import { Budget, type Claim, type Client } from '@flotilla/http';
-import { InFlight } from 'flotilla/gateway';
+import { InFlight } from 'flotilla/internal';
 
 /** How long the cost of a request stays charged. A client may spend its share of this time at once. */
 const WINDOW_MS = 4_000;

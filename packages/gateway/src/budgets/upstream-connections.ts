@@ -1,5 +1,5 @@
 import { Budget, type Claim, type Client, type Holder } from '@flotilla/http';
-import { InFlight } from 'flotilla/gateway';
+import { InFlight } from 'flotilla/internal';
 import { fixedLimits } from '../limits.ts';
 
 /** A request that has a connection. */

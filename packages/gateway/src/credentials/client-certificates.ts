@@ -1,5 +1,5 @@
 import type { TLSSocket } from 'node:tls';
-import { alternativeNames } from 'flotilla/engine';
+import { alternativeNames } from 'flotilla/internal';
 import { throwInvalidOptions } from '../rejections.ts';
 import type { CertifiedClient, Verifier } from './verifier.ts';
 

@@ -3,7 +3,7 @@ import type { IncomingHttpHeaders } from 'node:http';
 import type { Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
 import { FlotillaError, isFlotillaError, type Principal } from 'flotilla';
-import { identityOf, isTenant, tenantLengthMax } from 'flotilla/gateway';
+import { identityOf, isTenant, tenantLengthMax } from 'flotilla/internal';
 import { type CrossOrigin, isFromOwnPage, rejectForged } from '../cross-origin.ts';
 import { fixedLimits } from '../limits.ts';
 import { unauthenticated } from '../rejections.ts';

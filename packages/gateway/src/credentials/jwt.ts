@@ -1,5 +1,5 @@
 import type { Principal } from 'flotilla';
-import { isTenant } from 'flotilla/gateway';
+import { isTenant } from 'flotilla/internal';
 import type { JSONWebKeySet, JWTPayload } from 'jose';
 import { type Grants, restrictionOf, unstatedBy } from './grants.ts';
 import { checkProviderUrl, providerKeys } from './provider-keys.ts';

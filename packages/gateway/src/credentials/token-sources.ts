@@ -1,7 +1,7 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import { unescape as percentDecoded } from 'node:querystring';
 import type { Contract, TokenSource } from 'flotilla';
-import { tokenSourcesOfAll } from 'flotilla/gateway';
+import { tokenSourcesOfAll } from 'flotilla/internal';
 import { cookieValue } from '../cookies.ts';
 import { fixedLimits } from '../limits.ts';
 

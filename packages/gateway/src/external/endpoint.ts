@@ -1,5 +1,5 @@
 import type { Contract } from 'flotilla';
-import type { ExternalRequest } from 'flotilla/gateway';
+import type { ExternalRequest } from 'flotilla/internal';
 
 /** An external server, as the clients of both protocols need it. */
 export interface Endpoint {

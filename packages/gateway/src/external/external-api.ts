@@ -1,6 +1,5 @@
 import { type Contract, type ExternalApi, FlotillaError } from 'flotilla';
-import { rejectUnknownOptions } from 'flotilla/engine';
-import { checkHttp, checkUnions } from 'flotilla/gateway';
+import { checkHttp, checkUnions, rejectUnknownOptions } from 'flotilla/internal';
 import { z } from 'zod';
 import type { ExternalApiOptions, ExternalSettings } from './options.ts';
 

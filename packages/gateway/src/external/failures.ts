@@ -1,5 +1,5 @@
 import { FlotillaError } from 'flotilla';
-import type { Operation } from 'flotilla/gateway';
+import type { Operation } from 'flotilla/internal';
 
 /** A response that is neither a result nor a declared error. */
 export interface Unsuccessful {

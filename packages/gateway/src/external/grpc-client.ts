@@ -2,7 +2,7 @@ import { type ClientHttp2Stream, constants, type IncomingHttpHeaders } from 'nod
 import { framed, messagesOf, statusIn } from '@flotilla/http/grpc';
 import { encodeMessage } from '@flotilla/http/protobuf';
 import { isFlotillaError } from 'flotilla';
-import type { ExternalClient, ExternalRequest } from 'flotilla/gateway';
+import type { ExternalClient, ExternalRequest } from 'flotilla/internal';
 import { wrapped } from '../grpc/contract-messages.ts';
 import { grpcService, type MethodTypes } from '../grpc/grpc-service.ts';
 import type { Endpoint } from './endpoint.ts';

@@ -1,7 +1,7 @@
 import { type GrpcStatus, statusCodes } from '@flotilla/http/grpc';
 import { decodeMessage } from '@flotilla/http/protobuf';
 import { DeclaredError, FlotillaError } from 'flotilla';
-import type { Operation } from 'flotilla/gateway';
+import type { Operation } from 'flotilla/internal';
 import { type SchemaMessage, unwrapped } from '../grpc/contract-messages.ts';
 import type { MethodTypes } from '../grpc/grpc-service.ts';
 import { errorInfo } from '../grpc/problem-status.ts';

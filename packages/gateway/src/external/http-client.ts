@@ -11,7 +11,7 @@ import {
 	knownFields,
 	type Operation,
 	placeOf,
-} from 'flotilla/gateway';
+} from 'flotilla/internal';
 import type { Endpoint } from './endpoint.ts';
 import { externalError, unreadableResponse } from './failures.ts';
 import { errorOf, jsonOf, outputOf, textOf } from './http-response.ts';

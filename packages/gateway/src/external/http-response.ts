@@ -4,7 +4,7 @@ import {
 	type Operation,
 	parseForeignJson,
 	responseBodyOf,
-} from 'flotilla/gateway';
+} from 'flotilla/internal';
 import { TextField } from '../text-fields.ts';
 import { externalError, tooLargeResponse, unreadableResponse } from './failures.ts';
 

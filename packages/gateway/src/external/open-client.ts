@@ -9,7 +9,7 @@ import {
 	knownFields,
 	type Operation,
 	rejectProblems,
-} from 'flotilla/gateway';
+} from 'flotilla/internal';
 import type { Endpoint } from './endpoint.ts';
 import type { ExternalApiOptions, ExternalSettings } from './options.ts';
 

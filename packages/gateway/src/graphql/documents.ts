@@ -1,4 +1,4 @@
-import { InFlight } from 'flotilla/gateway';
+import { InFlight } from 'flotilla/internal';
 import {
 	GraphQLError,
 	type GraphQLSchema,

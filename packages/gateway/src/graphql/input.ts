@@ -1,4 +1,4 @@
-import type { Operation } from 'flotilla/gateway';
+import type { Operation } from 'flotilla/internal';
 import {
 	type GraphQLArgument,
 	type GraphQLInputField,

@@ -1,4 +1,4 @@
-import { isRoundedInteger, roundingProblem } from 'flotilla/gateway';
+import { isRoundedInteger, roundingProblem } from 'flotilla/internal';
 import { type DocumentNode, GraphQLError, GraphQLScalarType, TokenKind } from 'graphql';
 
 /** Whole numbers that JSON carries exactly. The `Int` of GraphQL ends at 32 bits. */

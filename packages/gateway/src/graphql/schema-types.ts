@@ -5,7 +5,7 @@ import {
 	type KnownField,
 	knownFields,
 	resolveReference,
-} from 'flotilla/gateway';
+} from 'flotilla/internal';
 import {
 	GraphQLBoolean,
 	GraphQLEnumType,

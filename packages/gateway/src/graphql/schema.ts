@@ -1,5 +1,5 @@
 import type { Contract } from 'flotilla';
-import type { Operation } from 'flotilla/gateway';
+import type { Operation } from 'flotilla/internal';
 import {
 	GraphQLBoolean,
 	GraphQLError,

@@ -20,7 +20,7 @@ import {
 	protobufAnnotationsOf,
 	protocolKind,
 	protoFieldName,
-} from 'flotilla/gateway';
+} from 'flotilla/internal';
 
 /** A schema as a message. A value that is no object travels in the field `value` of one. */
 export interface SchemaMessage {

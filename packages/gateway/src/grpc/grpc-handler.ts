@@ -2,7 +2,7 @@ import { unsupported } from '@flotilla/http';
 import type { GrpcStatus } from '@flotilla/http/grpc';
 import { decodeMessage, encodeMessage, messageOfJson } from '@flotilla/http/protobuf';
 import { FlotillaError, isDeclaredError, isFlotillaError } from 'flotilla';
-import type { ContractsLock, Operation } from 'flotilla/gateway';
+import type { ContractsLock, Operation } from 'flotilla/internal';
 import { reportDeprecation } from '../deprecation.ts';
 import type { LastingParts } from '../handler-parts.ts';
 import type { RequestStream } from '../http2/request-stream.ts';

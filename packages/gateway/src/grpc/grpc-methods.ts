@@ -1,6 +1,6 @@
 import type { DecodeOptions } from '@flotilla/http/protobuf';
 import { type Contract, FlotillaError } from 'flotilla';
-import type { ContractsLock } from 'flotilla/gateway';
+import type { ContractsLock } from 'flotilla/internal';
 import { type BodySize, largestBody } from '../body-size.ts';
 import type { GatewayLimits } from '../limits.ts';
 import { reachableOperations } from '../pipeline/operation-pipeline.ts';

@@ -6,7 +6,7 @@ import {
 	grpcServiceOf,
 	lockContracts,
 	type Operation,
-} from 'flotilla/gateway';
+} from 'flotilla/internal';
 import { ContractMessages, type SchemaMessage } from './contract-messages.ts';
 
 /** A contract as gRPC sees it, for a server, a client or a `.proto` file. */

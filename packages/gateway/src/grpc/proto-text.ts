@@ -8,7 +8,7 @@ import {
 	FieldDescriptorProto_Type as Type,
 } from '@bufbuild/protobuf/wkt';
 import { type Contract, FlotillaError } from 'flotilla';
-import type { ContractsLock } from 'flotilla/gateway';
+import type { ContractsLock } from 'flotilla/internal';
 import { reachableOperations } from '../pipeline/operation-pipeline.ts';
 import { describeServices } from './descriptors.ts';
 import { grpcService } from './grpc-service.ts';

@@ -15,7 +15,7 @@ import type { Socket } from 'node:net';
 import { Budget } from '@flotilla/http';
 import { FlotillaError } from 'flotilla';
 import type { Clock, Timer } from 'flotilla/engine';
-import { RateLimiter } from 'flotilla/gateway';
+import { RateLimiter } from 'flotilla/internal';
 import type { ClientAddresses } from '../client-address.ts';
 import { fixedLimits, type GatewayLimits } from '../limits.ts';
 import { dropRest } from './drop-rest.ts';

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { FlotillaError } from 'flotilla';
 import type { Clock } from 'flotilla/engine';
-import { RateLimiter } from 'flotilla/gateway';
+import { RateLimiter } from 'flotilla/internal';
 import { fixedLimits, type GatewayLimits } from '../limits.ts';
 import { Turns } from './turns.ts';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { FlotillaError } from 'flotilla';
-import { OutcomeAdmission } from 'flotilla/gateway';
+import { OutcomeAdmission } from 'flotilla/internal';
 import { openTestGateway, type TestGateway } from '../testing-gateway.ts';
 import { OperationPipeline } from './operation-pipeline.ts';
 

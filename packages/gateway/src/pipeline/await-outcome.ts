@@ -3,7 +3,7 @@ import {
 	knownFields,
 	type Operation,
 	OutcomeAdmission,
-} from 'flotilla/gateway';
+} from 'flotilla/internal';
 import type { CallOrigin, Fleet } from 'flotilla/run';
 import { fixedLimits } from '../limits.ts';
 import { withTimeout } from '../with-timeout.ts';

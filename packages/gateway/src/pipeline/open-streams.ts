@@ -1,7 +1,7 @@
 import { Budget } from '@flotilla/http';
 import { FlotillaError, type Principal } from 'flotilla';
 import type { Clock, Timer } from 'flotilla/engine';
-import { InFlight } from 'flotilla/gateway';
+import { InFlight } from 'flotilla/internal';
 import { clientOf } from '../budgets/client.ts';
 import { fixedLimits, type GatewayLimits } from '../limits.ts';
 import { withTimeout } from '../with-timeout.ts';

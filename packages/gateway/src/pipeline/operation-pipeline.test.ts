@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { nodeHost } from 'flotilla/engine';
-import type { Operation } from 'flotilla/gateway';
-import { Cancellation, ProcessAdmission, TraceContext } from 'flotilla/gateway';
+import type { Operation } from 'flotilla/internal';
+import { Cancellation, ProcessAdmission, TraceContext } from 'flotilla/internal';
 import { apiKeys } from '../credentials/api-keys.ts';
 import { Credentials } from '../credentials/credentials.ts';
 import { TokenSources } from '../credentials/token-sources.ts';

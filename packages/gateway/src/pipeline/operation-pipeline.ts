@@ -6,8 +6,8 @@ import type {
 	NewRequest,
 	Operation,
 	TraceContext,
-} from 'flotilla/gateway';
-import { accountPathOf, admissionLimits, isUnrecorded, missingScope } from 'flotilla/gateway';
+} from 'flotilla/internal';
+import { accountPathOf, admissionLimits, isUnrecorded, missingScope } from 'flotilla/internal';
 import type { CallOrigin, Fleet } from 'flotilla/run';
 import type { Credentials, Sender } from '../credentials/credentials.ts';
 import type { Verifier } from '../credentials/verifier.ts';

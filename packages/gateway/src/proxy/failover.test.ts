@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { type AddressInfo, createServer } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
-import { transportLimits } from 'flotilla/engine';
+import { transportLimits } from 'flotilla/internal';
 import { type ProxyOptions, proxy } from '../proxy-route.ts';
 import { openTestGateway, type TestGateway } from '../testing-gateway.ts';
 import { Upstream } from './testing-upstream.ts';

@@ -1,12 +1,6 @@
 import { FlotillaError, json, sql } from 'flotilla';
-import {
-	type Database,
-	type Databases,
-	type RateClaim,
-	type RateGrant,
-	type SharedRates,
-	singleStatement,
-} from 'flotilla/engine';
+import type { Database, Databases, RateClaim, RateGrant, SharedRates } from 'flotilla/engine';
+import { singleStatement } from 'flotilla/internal';
 
 /** The name of its database. */
 const NAME = 'flotilla-rates';

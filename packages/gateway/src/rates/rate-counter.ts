@@ -1,5 +1,5 @@
 import type { Clock } from 'flotilla/engine';
-import { RateLimiter } from 'flotilla/gateway';
+import { RateLimiter } from 'flotilla/internal';
 import type { CountedRate } from './request-rate.ts';
 
 /** The state of a rate after a client tried to use it once. */

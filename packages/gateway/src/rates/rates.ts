@@ -1,5 +1,5 @@
 import { FlotillaError } from 'flotilla';
-import { identityOf } from 'flotilla/gateway';
+import { identityOf } from 'flotilla/internal';
 import type { Sender } from '../credentials/credentials.ts';
 import type { Reachable } from '../reachable.ts';
 import type { RateCounter, RateUse } from './rate-counter.ts';

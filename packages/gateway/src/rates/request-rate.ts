@@ -1,5 +1,5 @@
 import type { Contract } from 'flotilla';
-import type { Rate } from 'flotilla/gateway';
+import type { Rate } from 'flotilla/internal';
 import type { Reachable } from '../reachable.ts';
 import { throwInvalidOptions } from '../rejections.ts';
 

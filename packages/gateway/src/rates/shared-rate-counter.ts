@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import type { Clock, Databases, RateGrant, RateStore, SharedRates } from 'flotilla/engine';
 import { BackgroundTask } from 'flotilla/feature';
-import { RateLimiter } from 'flotilla/gateway';
+import { RateLimiter } from 'flotilla/internal';
 import type { Fleet } from 'flotilla/run';
 import { fixedLimits } from '../limits.ts';
 import { withTimeout } from '../with-timeout.ts';

@@ -1,5 +1,5 @@
 import { FlotillaError } from 'flotilla';
-import { responseBodyOf } from 'flotilla/gateway';
+import { responseBodyOf } from 'flotilla/internal';
 import type { ResponseHeaders } from '../request-context.ts';
 import type { Route } from '../routes.ts';
 

@@ -1,4 +1,4 @@
-import type { HttpOperation } from 'flotilla/gateway';
+import type { HttpOperation } from 'flotilla/internal';
 
 /** The `ETag` of a value with a version; no header when it has none. */
 export function entityTag(

@@ -6,7 +6,7 @@ import {
 	type JsonSchema,
 	type Operation,
 	wireSchema,
-} from 'flotilla/gateway';
+} from 'flotilla/internal';
 import type { Fleet } from 'flotilla/run';
 import type { Problem } from '../problem.ts';
 import { throwInvalidOptions } from '../rejections.ts';

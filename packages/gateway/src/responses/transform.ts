@@ -1,5 +1,5 @@
 import { type Contract, FlotillaError, type InputOf, type Principal, type Schema } from 'flotilla';
-import { type Operation, wireForm, wireSchema } from 'flotilla/gateway';
+import { type Operation, wireForm, wireSchema } from 'flotilla/internal';
 
 /** The request whose result is transformed. */
 export interface TransformCall {

@@ -1,4 +1,4 @@
-import { protoFieldName } from 'flotilla/gateway';
+import { protoFieldName } from 'flotilla/internal';
 import { type Field, type FieldType, isMessage, type MessageType } from './message-type.ts';
 import { DecodeBudget, type DecodeOptions, unreadable } from './options.ts';
 import { absentValue, scalars, takesNull } from './scalars.ts';

@@ -2,7 +2,7 @@
 import { create, fromJson, toJson } from '@bufbuild/protobuf';
 import { WireType } from '@bufbuild/protobuf/wire';
 import { DurationSchema, TimestampSchema } from '@bufbuild/protobuf/wkt';
-import { wrappedScalars } from 'flotilla/gateway';
+import { wrappedScalars } from 'flotilla/internal';
 import {
 	type FieldType,
 	listValue,

@@ -1,5 +1,5 @@
 import type { Clock } from 'flotilla/engine';
-import { Ejections, InFlight } from 'flotilla/gateway';
+import { Ejections, InFlight } from 'flotilla/internal';
 
 /** The limits of a proxy, and its observers. */
 export interface UpstreamOptions {

@@ -1,7 +1,7 @@
 import { X509Certificate } from 'node:crypto';
 import { FlotillaError, isFlotillaError } from 'flotilla';
 import { httpClient } from 'flotilla/client';
-import { connectingTls, transportLimits } from 'flotilla/engine';
+import { connectingTls, transportLimits } from 'flotilla/internal';
 import type { TlsOptions } from 'flotilla/run';
 import { Agent, fetch } from 'undici';
 import { toWireCount } from './call-counts.ts';

@@ -1,7 +1,8 @@
 import { app, type Contract, FlotillaError } from 'flotilla';
 import { type Administration, administer } from 'flotilla/admin';
-import { makeDataDirectory, nodeHost } from 'flotilla/engine';
+import { nodeHost } from 'flotilla/engine';
 import { feature } from 'flotilla/feature';
+import { makeDataDirectory } from 'flotilla/internal';
 import { type Address, type RunOptions, run } from 'flotilla/run';
 import { MeshAdmin, MeshControlAdmin } from '../admin.ts';
 import { certifiedClients } from '../identity/certified-clients.ts';

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { type Call, FlotillaError, isFlotillaError, type Service, service } from 'flotilla';
-import { bareMessage } from 'flotilla/engine';
+import { bareMessage } from 'flotilla/internal';
 import { authoritiesIn } from '../identity/join-token.ts';
 import { fromWireCount } from './call-counts.ts';
 import { Control } from './contract.ts';

@@ -2,7 +2,7 @@ import { hash, X509Certificate } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import { type Contract, FlotillaError } from 'flotilla';
 import type { Host } from 'flotilla/engine';
-import { RateLimiter } from 'flotilla/gateway';
+import { RateLimiter } from 'flotilla/internal';
 import {
 	authorityId,
 	type Identity,

@@ -1,5 +1,5 @@
 import { FlotillaError } from 'flotilla';
-import { serviceName } from 'flotilla/engine';
+import { serviceName } from 'flotilla/internal';
 import { meshLimits } from '../limits.ts';
 import type { MeshInstance, Report } from './messages.ts';
 

@@ -2,7 +2,8 @@ import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http
 import { ambiguityOf, type HeaderFields, malformed, malformedHead } from '@flotilla/http';
 import { type ForwarderOptions, isUpstreamFailure } from '@flotilla/http/proxy';
 import { errorTable, FlotillaError, isFlotillaError } from 'flotilla';
-import { bareMessage, type Clock, transportLimits } from 'flotilla/engine';
+import type { Clock } from 'flotilla/engine';
+import { bareMessage, transportLimits } from 'flotilla/internal';
 import { meshLimits } from '../limits.ts';
 
 /** The header that identifies the calling service to an app. */

@@ -1,6 +1,7 @@
 import { X509Certificate } from 'node:crypto';
 import { FlotillaError } from 'flotilla';
-import { alternativeNames, type CertifiedProcess, type Clock } from 'flotilla/engine';
+import type { Clock } from 'flotilla/engine';
+import { alternativeNames, type CertifiedProcess } from 'flotilla/internal';
 import { meshLimits } from '../limits.ts';
 import { ServiceName } from '../policy/schemas.ts';
 import { authorityId } from './certificates.ts';

@@ -1,6 +1,6 @@
 import { FlotillaError, type Principal } from 'flotilla';
-import type { CallClaims, CertifiedProcess, Clock, Mesh } from 'flotilla/engine';
-import type { Operation } from 'flotilla/gateway';
+import type { Clock } from 'flotilla/engine';
+import type { CallClaims, CertifiedProcess, Mesh, Operation } from 'flotilla/internal';
 import type { TlsOptions } from 'flotilla/run';
 import { CallCounts } from '../control/call-counts.ts';
 import type { Snapshot } from '../control/messages.ts';

@@ -1,6 +1,6 @@
 import { type Gateway, type GatewayOptions, gateway } from '@flotilla/gateway';
 import type { Contract } from 'flotilla';
-import type { Operation } from 'flotilla/gateway';
+import type { Operation } from 'flotilla/internal';
 import type { Address, CallOrigin, Fleet } from 'flotilla/run';
 import { settleMs } from '../control/messages.ts';
 import { certifiedClients, memberScope } from '../identity/certified-clients.ts';

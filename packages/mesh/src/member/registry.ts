@@ -1,6 +1,6 @@
 import { isIP } from 'node:net';
 import { FlotillaError } from 'flotilla';
-import { eitherRegistry, serviceName } from 'flotilla/engine';
+import { eitherRegistry, serviceName } from 'flotilla/internal';
 import { type Endpoint, type Registry, staticRegistry } from 'flotilla/run';
 import type { Snapshot } from '../control/messages.ts';
 import type { MeshPolicy } from '../policy/policy.ts';

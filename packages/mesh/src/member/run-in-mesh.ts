@@ -1,9 +1,11 @@
 import type { Gateway } from '@flotilla/gateway';
 import type { App } from 'flotilla';
-import { makeDataDirectory, nodeHost } from 'flotilla/engine';
+import { nodeHost } from 'flotilla/engine';
 import { type FeatureInstance, type FeatureParts, feature } from 'flotilla/feature';
-import type { ContractsLock } from 'flotilla/gateway';
-import { checkOptions, type Fleet, type RunOptions, run, staticRegistry } from 'flotilla/run';
+import type { ContractsLock } from 'flotilla/internal';
+import { makeDataDirectory } from 'flotilla/internal';
+import { checkOptions } from 'flotilla/internal/run';
+import { type Fleet, type RunOptions, run, staticRegistry } from 'flotilla/run';
 import { gatewayName } from '../policy/policy.ts';
 import type { DataPlane } from './data-plane.ts';
 import { type JoinOptions, joinMesh } from './join.ts';

@@ -1,5 +1,5 @@
 import { FlotillaError } from 'flotilla';
-import { nearest } from 'flotilla/gateway';
+import { nearest } from 'flotilla/internal';
 import { Policy, Rule } from './schemas.ts';
 
 /** Allows one service to use another. Without `operations` and `events`, it allows all operations and the events. */

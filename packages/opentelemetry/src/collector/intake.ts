@@ -5,7 +5,7 @@ import { createGunzip } from 'node:zlib';
 import { Budget, unsupported } from '@flotilla/http';
 import { FRAME_HEAD_BYTES, type GrpcCall } from '@flotilla/http/grpc';
 import { FlotillaError, isFlotillaError } from 'flotilla';
-import { type Tokens, tokensOf } from 'flotilla/engine';
+import { type Tokens, tokensOf } from 'flotilla/internal';
 import { limits } from '../limits.ts';
 import { type Signal, waitedHeader } from '../otlp/messages.ts';
 import type { StoreThread } from './store-thread.ts';

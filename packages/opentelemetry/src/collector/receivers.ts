@@ -3,7 +3,7 @@ import type { Socket } from 'node:net';
 import { nodeHttp } from '@flotilla/http';
 import { type GrpcMethod, grpcServer, statusCodes } from '@flotilla/http/grpc';
 import { errorTable, FlotillaError } from 'flotilla';
-import type { Tokens } from 'flotilla/engine';
+import type { Tokens } from 'flotilla/internal';
 import { limits } from '../limits.ts';
 import { encode } from '../otlp/codec.ts';
 import type { Signal } from '../otlp/messages.ts';

@@ -3,7 +3,7 @@ import { extname, join } from 'node:path';
 import { Worker } from 'node:worker_threads';
 import { FlotillaError, isFlotillaError } from 'flotilla';
 import { type DiskLock, nodeHost } from 'flotilla/engine';
-import { isErrorCode } from 'flotilla/gateway';
+import { isErrorCode } from 'flotilla/internal';
 import { limits } from '../limits.ts';
 import type { Input, Output, QueryName, Store } from '../queries.ts';
 import type { StoreFile } from '../store/sqlite-store.ts';

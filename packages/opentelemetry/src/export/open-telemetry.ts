@@ -1,6 +1,6 @@
 import { FlotillaError } from 'flotilla';
-import { rejectUnknownOptions } from 'flotilla/engine';
 import type { FeatureFactory } from 'flotilla/feature';
+import { rejectUnknownOptions } from 'flotilla/internal';
 import { limits } from '../limits.ts';
 import { waitedHeader } from '../otlp/messages.ts';
 import { type WrittenRequest, writeRequests } from '../otlp/write-requests.ts';

@@ -1,8 +1,8 @@
 import { hostname } from 'node:os';
 import { errorTable } from 'flotilla';
-import { type LogRecord, serviceOfRecord } from 'flotilla/engine';
+import type { LogRecord } from 'flotilla/engine';
 import type { FeatureParts } from 'flotilla/feature';
-import { isErrorCode, type SpanShape } from 'flotilla/gateway';
+import { isErrorCode, type SpanShape, serviceOfRecord } from 'flotilla/internal';
 import {
 	type Attributes,
 	type Batch,

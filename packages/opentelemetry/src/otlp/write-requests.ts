@@ -1,4 +1,4 @@
-import { bucketBoundsSeconds } from 'flotilla/engine';
+import { bucketBoundsSeconds } from 'flotilla/internal';
 import {
 	type Attributes,
 	type Batch,

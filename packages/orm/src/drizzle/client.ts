@@ -1,6 +1,6 @@
 // Drizzle 0.45 and 1.0 have few exports in common. So `drizzle()` of the installed version makes one client without a connection,
 // and the client of each handle shares its dialect, its relations and its logger.
-import { runNested } from 'flotilla/engine';
+import { runNested } from 'flotilla/internal';
 import type { Connection } from '../connection.ts';
 
 type Transact = (work: (inner: Client) => unknown, config?: unknown) => Promise<unknown>;

@@ -1,5 +1,5 @@
 // Kysely has no hook around its transactions, and each of its builders returns a new object. So a proxy follows those that lead to one.
-import { Branch, runNested } from 'flotilla/engine';
+import { Branch, runNested } from 'flotilla/internal';
 import {
 	Command,
 	ConnectionBuilder,

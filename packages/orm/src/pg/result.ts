@@ -1,5 +1,5 @@
 import type { QueryResult } from 'flotilla';
-import { describe } from 'flotilla/engine';
+import { describe } from 'flotilla/internal';
 import pg from 'pg';
 import { rowsByName } from '../rows.ts';
 

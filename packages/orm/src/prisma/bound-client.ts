@@ -1,4 +1,4 @@
-import { type BranchPath, currentBranches, runNested } from 'flotilla/engine';
+import { type BranchPath, currentBranches, runNested } from 'flotilla/internal';
 import type { Handle } from '../binding.ts';
 import { Connection } from '../connection.ts';
 import { type DriverError, isDriverError } from '../driver-error.ts';

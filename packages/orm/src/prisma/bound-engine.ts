@@ -1,4 +1,4 @@
-import { Branch } from 'flotilla/engine';
+import { Branch } from 'flotilla/internal';
 import type { PgPool } from '../pg/pool.ts';
 import { poolOfRequest } from './adapter.ts';
 

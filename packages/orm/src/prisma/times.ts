@@ -1,7 +1,7 @@
 // Prisma's adapter sends times without a zone, and discards the zone of those that it reads. That is right only in a session on
 // UTC. The zone of the session stays as it is, because the service's other SQL depends on it.
 import type { PrismaPg } from '@prisma/adapter-pg';
-import { dateOf, textOfDate } from 'flotilla/engine';
+import { dateOf, textOfDate } from 'flotilla/internal';
 import pg from 'pg';
 import type { PgQueryConfig } from '../pg/result.ts';
 

@@ -1,13 +1,6 @@
-import {
-	type AdminConnection,
-	type AdminPage,
-	describeOperations,
-	inputFields,
-	type OperationDescription,
-	parseInput,
-	tableOfItems,
-} from 'flotilla/admin';
-import { nearest } from 'flotilla/gateway';
+import type { AdminConnection, AdminPage, OperationDescription } from 'flotilla/admin';
+import { nearest } from 'flotilla/internal';
+import { describeOperations, inputFields, parseInput, tableOfItems } from 'flotilla/internal/admin';
 import { table } from '../terminal/table.ts';
 import { UsageError } from '../usage-error.ts';
 import { connectTo } from './operations-port.ts';

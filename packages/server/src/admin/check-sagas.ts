@@ -1,5 +1,5 @@
 import { adminClient, pages, SagasAdmin } from 'flotilla/admin';
-import { type ReplayVerdict, sagaChecker } from 'flotilla/run';
+import { type ReplayVerdict, sagaChecker } from 'flotilla/internal/run';
 import { runLimitsOf } from '../config/limits.ts';
 import { exitCodes } from '../exit-codes.ts';
 import { openProject } from '../project/open-project.ts';

@@ -10,7 +10,8 @@ import {
 	ProcessesAdmin,
 	type ProcessStatus,
 } from 'flotilla/admin';
-import { meshFetch, readTextFile } from 'flotilla/engine';
+import { meshFetch } from 'flotilla/engine';
+import { readTextFile } from 'flotilla/internal';
 import { followSecret } from '../config/follow-secret.ts';
 import { upwards } from '../project/project.ts';
 import { directoriesIn, isOwnProcess, readOwn } from '../serve/running-description.ts';

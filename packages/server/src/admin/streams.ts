@@ -7,7 +7,7 @@ import {
 	allPages,
 	pages,
 } from 'flotilla/admin';
-import { decodeText } from 'flotilla/engine';
+import { decodeText } from 'flotilla/internal';
 import { byteLinesOf } from '../lines.ts';
 import { printRows } from '../terminal/print-rows.ts';
 import { quantity } from '../terminal/quantity.ts';

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import type { App } from 'flotilla';
-import { blockingMarks } from 'flotilla/engine';
-import type { StoredData } from 'flotilla/run';
+import { blockingMarks } from 'flotilla/internal';
+import type { StoredData } from 'flotilla/internal/run';
 import { crdtRecords, servicesWithCrdts } from './crdt-files.ts';
 import { openGroup } from './group/group-source.ts';
 import { backupLimits } from './limits.ts';

@@ -2,7 +2,7 @@
 import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { App } from 'flotilla';
-import type { StoredData } from 'flotilla/run';
+import type { StoredData } from 'flotilla/internal/run';
 import { linesOf } from '../lines.ts';
 import type { SnapshotRecord } from './snapshot/format.ts';
 

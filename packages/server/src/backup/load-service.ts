@@ -1,5 +1,5 @@
 import type { Service } from 'flotilla';
-import { blockingMarks } from 'flotilla/engine';
+import { blockingMarks } from 'flotilla/internal';
 import { creationScripts, type Projection } from 'flotilla/projections';
 import { fail } from './options.ts';
 import { RowDigest } from './row-digest.ts';

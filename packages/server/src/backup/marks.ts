@@ -1,6 +1,7 @@
 import { sql } from 'flotilla';
-import { blockingMarks, type Database } from 'flotilla/engine';
-import type { PlannedDatabase } from 'flotilla/run';
+import type { Database } from 'flotilla/engine';
+import { blockingMarks } from 'flotilla/internal';
+import type { PlannedDatabase } from 'flotilla/internal/run';
 
 /** The migration that sets a mark. In a plan, it also lets a tool open a database that has the mark. */
 export function markOf(

@@ -4,7 +4,7 @@ import { copyFile, mkdir, readdir, readFile, rename, rm, writeFile } from 'node:
 import { join, resolve } from 'node:path';
 import { type App, sql } from 'flotilla';
 import type { Database, Databases } from 'flotilla/engine';
-import { findAppData, openAppDatabases, type StoredData } from 'flotilla/run';
+import { findAppData, openAppDatabases, type StoredData } from 'flotilla/internal/run';
 import { migrationsOf, writeSource } from './back-up.ts';
 import { catchUp, openMember } from './group/group-source.ts';
 import { GroupTarget } from './group/group-target.ts';

@@ -1,6 +1,6 @@
 import type { App, Service } from 'flotilla';
 import { type Databases, nodeHost } from 'flotilla/engine';
-import { findAppData, type StoredData } from 'flotilla/run';
+import { findAppData, type StoredData } from 'flotilla/internal/run';
 import { type CopyOptions, fail } from './options.ts';
 import { PostgresReader } from './postgres/postgres-reader.ts';
 import { holdTransaction, openSession } from './postgres/session.ts';

@@ -1,6 +1,6 @@
 import { hash } from 'node:crypto';
 import type { App, Migration } from 'flotilla';
-import type { MigrationPlace, PlannedDatabase } from 'flotilla/run';
+import type { MigrationPlace, PlannedDatabase } from 'flotilla/internal/run';
 import { markOf } from './marks.ts';
 import { fail } from './options.ts';
 import type { Head, ServiceHead } from './snapshot/format.ts';

@@ -1,6 +1,7 @@
 import type { App, Service } from 'flotilla';
-import { blockingMarks, type Database } from 'flotilla/engine';
-import type { AppDatabases } from 'flotilla/run';
+import type { Database } from 'flotilla/engine';
+import { blockingMarks } from 'flotilla/internal';
+import type { AppDatabases } from 'flotilla/internal/run';
 import { removeMarks } from './marks.ts';
 import { fail } from './options.ts';
 import { PostgresReader } from './postgres/postgres-reader.ts';

@@ -2,8 +2,13 @@ import { type FileHandle, mkdtempDisposable, open, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { type App, FlotillaError, isFlotillaError } from 'flotilla';
-import { bareMessage } from 'flotilla/engine';
-import { type AppDatabases, findAppData, openAppDatabases, type StoredData } from 'flotilla/run';
+import { bareMessage } from 'flotilla/internal';
+import {
+	type AppDatabases,
+	findAppData,
+	openAppDatabases,
+	type StoredData,
+} from 'flotilla/internal/run';
 import { journalPath } from './crdt-files.ts';
 import { GroupTarget } from './group/group-target.ts';
 import {

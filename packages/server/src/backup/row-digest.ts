@@ -1,5 +1,5 @@
 import { hash } from 'node:crypto';
-import { isSameDecimal } from 'flotilla/engine';
+import { isSameDecimal } from 'flotilla/internal';
 import type { Row, Value } from './snapshot/format.ts';
 
 type Canonical = (value: Value) => unknown;

@@ -1,5 +1,6 @@
 import type { App } from 'flotilla';
-import { codeOf, type Dialect } from 'flotilla/engine';
+import type { Dialect } from 'flotilla/engine';
+import { codeOf } from 'flotilla/internal';
 import type { ServiceHead } from './snapshot/format.ts';
 import { serviceTables } from './table-match.ts';
 

@@ -1,7 +1,8 @@
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Databases } from 'flotilla/engine';
-import { parseMembers, replicated } from 'flotilla/replication';
+import { parseMembers } from 'flotilla/internal/replication';
+import { replicated } from 'flotilla/replication';
 import { backUp } from '../backup/back-up.ts';
 import { move } from '../backup/move.ts';
 import type { CopyOptions, CopyProgress, CopyResult } from '../backup/options.ts';

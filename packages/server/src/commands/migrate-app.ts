@@ -3,7 +3,7 @@ import { mkdtempDisposable } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { isFlotillaError } from 'flotilla';
-import { migrateApp, type PendingMigration } from 'flotilla/run';
+import { migrateApp, type PendingMigration } from 'flotilla/internal/run';
 import { warnOfUnreadEnv } from '../config/env-file.ts';
 import type { Flags } from '../config/flags.ts';
 import { runLimitsOf } from '../config/limits.ts';

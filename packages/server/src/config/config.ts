@@ -13,7 +13,7 @@ import type {
 } from '@flotilla/gateway';
 import type { MeshPolicy } from '@flotilla/mesh';
 import type { App } from 'flotilla';
-import type { ContractsLock } from 'flotilla/gateway';
+import type { ContractsLock } from 'flotilla/internal';
 import type { Address, Registry, RunOptions, TlsOptions } from 'flotilla/run';
 import type { VerifierOfFleet } from './verifier-of-fleet.ts';
 

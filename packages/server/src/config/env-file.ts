@@ -60,7 +60,7 @@ export function listOfVariables(names: readonly string[]): string {
 
 /** Node's `process.loadEnvFile` would take a byte order mark for part of a name, and misread other encodings. */
 async function variablesIn(path: string): Promise<NodeJS.Dict<string>> {
-	const { readTextFile } = await import('flotilla/engine');
+	const { readTextFile } = await import('flotilla/internal');
 	try {
 		return parseVariables(readTextFile(path), path);
 	} catch (error) {

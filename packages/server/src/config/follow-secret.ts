@@ -1,4 +1,4 @@
-import { bareMessage, keepingLastValid, secretReader } from 'flotilla/engine';
+import { bareMessage, keepingLastValid, secretReader } from 'flotilla/internal';
 import { warn } from '../terminal/warn.ts';
 
 /**

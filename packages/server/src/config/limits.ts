@@ -1,5 +1,5 @@
 import { type GatewayLimits, gatewayLimitTable } from '@flotilla/gateway/limits';
-import { type LimitTable, limitTable, resolveLimits, shutdownTimeoutMs } from 'flotilla/engine';
+import { type LimitTable, limitTable, resolveLimits, shutdownTimeoutMs } from 'flotilla/internal';
 import type { Limits } from 'flotilla/run';
 import type { Config } from './config.ts';
 

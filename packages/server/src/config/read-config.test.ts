@@ -6,7 +6,7 @@ import { test } from 'node:test';
 import type { GatewayOptions } from '@flotilla/gateway';
 import { gatewayLimitTable } from '@flotilla/gateway/limits';
 import { isFlotillaError } from 'flotilla';
-import { limitTable } from 'flotilla/engine';
+import { limitTable } from 'flotilla/internal';
 import type { RunOptions } from 'flotilla/run';
 import type { Config } from './config.ts';
 import { gatewayLimitsOf, runLimitsOf } from './limits.ts';

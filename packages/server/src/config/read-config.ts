@@ -1,8 +1,7 @@
 import { dirname, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { resolveGatewayLimits } from '@flotilla/gateway/limits';
-import { resolveLimits } from 'flotilla/engine';
-import { rejectProblems } from 'flotilla/gateway';
+import { rejectProblems, resolveLimits } from 'flotilla/internal';
 import type { Config, Settings } from './config.ts';
 import { importConfigFile } from './config-file.ts';
 import { configNamed, type Flags } from './flags.ts';

@@ -1,5 +1,5 @@
 import { gatewayLimitTable } from '@flotilla/gateway/limits';
-import { type LimitTable, limitTable } from 'flotilla/engine';
+import { type LimitTable, limitTable } from 'flotilla/internal';
 import { options } from './options.ts';
 import { group, integer, type Option, type Options } from './value-types.ts';
 

@@ -1,4 +1,4 @@
-import { editDistance, nearest } from 'flotilla/gateway';
+import { editDistance, nearest } from 'flotilla/internal';
 import { schema, variableOf } from './schema.ts';
 import { leavesOf } from './value-types.ts';
 

@@ -1,7 +1,7 @@
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { existsSync } from 'node:fs';
 import { type App, type Contract, FlotillaError, type Service } from 'flotilla';
-import { processChannel } from 'flotilla/run';
+import { processChannel } from 'flotilla/internal';
 import { shownPath } from '../terminal/shown-path.ts';
 import { UsageError } from '../usage-error.ts';
 import { importModule } from './import-module.ts';

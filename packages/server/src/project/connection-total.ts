@@ -1,9 +1,5 @@
-import {
-	connectionShortage,
-	peakConnections,
-	resolveLimits,
-	type ServerCapacity,
-} from 'flotilla/engine';
+import type { ServerCapacity } from 'flotilla/engine';
+import { connectionShortage, peakConnections, resolveLimits } from 'flotilla/internal';
 import { runLimitsOf } from '../config/limits.ts';
 import { databasesOf } from '../serve/database.ts';
 import { warn } from '../terminal/warn.ts';

@@ -1,6 +1,6 @@
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import type { App, Contract, Service } from 'flotilla';
-import { processChannel } from 'flotilla/run';
+import { processChannel } from 'flotilla/internal';
 import { exitCodes } from '../exit-codes.ts';
 import { shownPath } from '../terminal/shown-path.ts';
 import { UsageError } from '../usage-error.ts';

@@ -1,7 +1,6 @@
 import { join } from 'node:path';
 import { type App, type Contract, FlotillaError } from 'flotilla';
-import { readTextFile } from 'flotilla/engine';
-import { addFields, type ContractsLock } from 'flotilla/gateway';
+import { addFields, type ContractsLock, readTextFile } from 'flotilla/internal';
 import type { Settings } from '../config/config.ts';
 import { shownPath } from '../terminal/shown-path.ts';
 import { UsageError } from '../usage-error.ts';

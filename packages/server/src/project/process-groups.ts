@@ -1,5 +1,5 @@
 import type { App } from 'flotilla';
-import { nearest } from 'flotilla/gateway';
+import { nearest } from 'flotilla/internal';
 import type { ProcessConfig } from '../config/config.ts';
 
 /** The equal processes of one entry of `processes`, with the defaults filled in. */

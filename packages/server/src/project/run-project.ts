@@ -1,5 +1,6 @@
 import type { App } from 'flotilla';
-import { main, type Process } from 'flotilla/run';
+import type { Process } from 'flotilla/internal';
+import { main } from 'flotilla/run';
 import type { Config, Settings } from '../config/config.ts';
 import { warnOfUnreadEnv } from '../config/env-file.ts';
 import type { Flags } from '../config/flags.ts';

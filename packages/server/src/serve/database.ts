@@ -1,6 +1,6 @@
 import { globSync } from 'node:fs';
 import { type App, FlotillaError } from 'flotilla';
-import { namesFile } from 'flotilla/engine';
+import { namesFile } from 'flotilla/internal';
 import type { RunOptions } from 'flotilla/run';
 import type { Settings } from '../config/config.ts';
 import { followSecret } from '../config/follow-secret.ts';

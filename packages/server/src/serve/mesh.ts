@@ -1,7 +1,8 @@
 import { join } from 'node:path';
 import type { MeshSponsor } from '@flotilla/mesh';
 import { type App, FlotillaError } from 'flotilla';
-import { makeDataDirectory, nodeHost } from 'flotilla/engine';
+import { nodeHost } from 'flotilla/engine';
+import { makeDataDirectory } from 'flotilla/internal';
 import type { Settings } from '../config/config.ts';
 import { contractsIn } from '../project/app-module.ts';
 import { warn } from '../terminal/warn.ts';

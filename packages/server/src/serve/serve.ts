@@ -1,5 +1,5 @@
 import { type App, FlotillaError } from 'flotilla';
-import { rejectUnknownOptions } from 'flotilla/gateway';
+import { rejectUnknownOptions } from 'flotilla/internal';
 import type { Config, Settings } from '../config/config.ts';
 import { warnOfUnreadEnv } from '../config/env-file.ts';
 import { type ConfigSources, readConfig } from '../config/read-config.ts';

@@ -1,5 +1,5 @@
 import { setTimeout } from 'node:timers/promises';
-import { LogView } from 'flotilla/run';
+import { LogView } from 'flotilla/internal';
 import { AppChild } from './child-process.ts';
 import type { DownProcess } from './down-file.ts';
 import type { MemberMessage, MemberRequest } from './messages.ts';

@@ -1,4 +1,4 @@
-import { nearest } from 'flotilla/gateway';
+import { nearest } from 'flotilla/internal';
 import { INSTANCES_MAX } from '../config/options.ts';
 import type { OpenProject } from '../project/open-project.ts';
 import { checkSqlite, groupOf, type ProcessGroup } from '../project/process-groups.ts';

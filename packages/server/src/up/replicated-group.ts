@@ -1,6 +1,7 @@
 import { FlotillaError, isFlotillaError } from 'flotilla';
 import { nodeHost } from 'flotilla/engine';
-import { parseMembers, replicated } from 'flotilla/replication';
+import { parseMembers } from 'flotilla/internal/replication';
+import { replicated } from 'flotilla/replication';
 import type { Address } from 'flotilla/run';
 import { addressOf } from '../config/address.ts';
 import type { Settings } from '../config/config.ts';

@@ -1,4 +1,4 @@
-import { rejectUnknownOptions } from 'flotilla/engine';
+import { rejectUnknownOptions } from 'flotilla/internal';
 import { Batch } from './batch-run.ts';
 import type { BatchOptions, BatchResult } from './results.ts';
 

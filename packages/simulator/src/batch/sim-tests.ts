@@ -2,7 +2,7 @@ import { basename, relative } from 'node:path';
 import { test } from 'node:test';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { findFile } from '@flotilla/loader';
-import { rejectUnknownOptions } from 'flotilla/engine';
+import { rejectUnknownOptions } from 'flotilla/internal';
 import { seedsFrom } from '../findings/sim-test.ts';
 import {
 	NO_TIMEOUT,

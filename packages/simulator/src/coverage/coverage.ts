@@ -1,6 +1,7 @@
 import { type App, isDeclaredError, type Service, sql } from 'flotilla';
-import { lastingAddress, platformStates, type SqlRow, type SqlStatement } from 'flotilla/engine';
-import type { Operation } from 'flotilla/gateway';
+import type { SqlRow, SqlStatement } from 'flotilla/engine';
+import type { Operation } from 'flotilla/internal';
+import { lastingAddress, platformStates } from 'flotilla/internal';
 import { CRASH_HINT } from '../kernel/assertions.ts';
 import type { Members, Method } from '../recording/members.ts';
 import { type Handler, withHandlers } from '../recording/with-handlers.ts';

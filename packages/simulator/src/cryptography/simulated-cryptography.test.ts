@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Cryptography, isFlotillaError } from 'flotilla';
-import { NodeCryptography } from 'flotilla/engine';
+import { NodeCryptography } from 'flotilla/internal';
 import type { Kernel } from '../kernel/kernel.ts';
 import {
 	pass,

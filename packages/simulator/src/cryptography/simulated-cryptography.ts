@@ -1,6 +1,6 @@
 import nodeCrypto from 'node:crypto';
 import type { Cryptography, KeyPair } from 'flotilla';
-import { NodeCryptography, PasswordHasher } from 'flotilla/engine';
+import { NodeCryptography, PasswordHasher } from 'flotilla/internal';
 import { hashOf } from '../kernel/chance.ts';
 import type { Kernel, SimulatedProcess } from '../kernel/kernel.ts';
 

@@ -1,4 +1,5 @@
-import type { SqliteValue, SqlRow } from 'flotilla/engine';
+import type { SqlRow } from 'flotilla/engine';
+import type { SqliteValue } from 'flotilla/internal';
 import type { EmbeddedStorage } from './embedded-storage.ts';
 import { valuesText } from './values-text.ts';
 

@@ -1,12 +1,12 @@
 import { FlotillaError } from 'flotilla';
-import {
-	hostLimits,
-	type PreparedTransaction,
-	type SqlResult,
-	type SqlRow,
-	type SqlStatement,
-	type TransactionStart,
+import type {
+	PreparedTransaction,
+	SqlResult,
+	SqlRow,
+	SqlStatement,
+	TransactionStart,
 } from 'flotilla/engine';
+import { hostLimits } from 'flotilla/internal';
 import { hashOf } from '../kernel/chance.ts';
 import { type FaultScope, faultScope } from '../kernel/fault-decisions.ts';
 import type { Kernel } from '../kernel/kernel.ts';

@@ -1,17 +1,14 @@
+import type { OpenDatabaseOptions, RandomSource, ServerDatabase, SqlRow } from 'flotilla/engine';
 import type {
 	ChangesetConnection,
 	currentContext,
 	EmbeddedDatabases,
 	makeDurable,
-	OpenDatabaseOptions,
-	RandomSource,
-	ServerDatabase,
 	SqliteDatabase,
 	SqliteFile,
 	SqliteValue,
-	SqlRow,
-} from 'flotilla/engine';
-import { defaultLimits } from 'flotilla/engine';
+} from 'flotilla/internal';
+import { defaultLimits } from 'flotilla/internal';
 import { clockOf } from '../kernel/clock.ts';
 import type { Kernel, SimulatedProcess } from '../kernel/kernel.ts';
 import { truncated } from '../kernel/truncated.ts';

@@ -4,7 +4,7 @@ import {
 	NodeSqliteConnection,
 	type SqliteStatement,
 	type SqliteValue,
-} from 'flotilla/engine';
+} from 'flotilla/internal';
 
 /** The settings of `pragma synchronous` from which on a COMMIT syncs the write-ahead log. */
 const FULL = 2;

@@ -1,5 +1,6 @@
 import type { DatabaseSync } from 'node:sqlite';
-import type { SqliteValue, SqlRow } from 'flotilla/engine';
+import type { SqlRow } from 'flotilla/engine';
+import type { SqliteValue } from 'flotilla/internal';
 import { limits } from '../limits.ts';
 import { changesOnlyRows, type Entry } from './logged-connection.ts';
 import { TableDependencies } from './table-dependencies.ts';

@@ -1,4 +1,5 @@
-import type { SqliteConnection, SqliteStatement, SqlStatement } from 'flotilla/engine';
+import type { SqlStatement } from 'flotilla/engine';
+import type { SqliteConnection, SqliteStatement } from 'flotilla/internal';
 
 /** The last id that a statement took, and the last id of the table before. */
 export interface TakenIds {

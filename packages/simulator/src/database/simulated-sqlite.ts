@@ -1,11 +1,10 @@
 import { DatabaseSync, type StatementSync } from 'node:sqlite';
+import type { RandomSource, SqlRow } from 'flotilla/engine';
 import {
 	type ChangesetConnection,
 	NodeSqliteConnection,
-	type RandomSource,
 	type SqliteValue,
-	type SqlRow,
-} from 'flotilla/engine';
+} from 'flotilla/internal';
 import { type Entry, LoggedConnection, onlyReads } from './logged-connection.ts';
 import { QueryCache } from './query-cache.ts';
 import { replaceImpureFunctions, type Surroundings } from './virtual-functions.ts';

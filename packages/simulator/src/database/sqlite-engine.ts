@@ -1,16 +1,12 @@
+import type { ExclusiveOptions, Isolation, SqlResult, SqlRow, SqlStatement } from 'flotilla/engine';
 import {
-	type ExclusiveOptions,
 	enforceForeignKeys,
-	type Isolation,
 	makeDurable,
 	type SqliteConnection,
 	type SqliteValue,
-	type SqlResult,
-	type SqlRow,
-	type SqlStatement,
 	StatementCache,
 	sqliteError,
-} from 'flotilla/engine';
+} from 'flotilla/internal';
 import {
 	type Access,
 	type DatabaseEngine,

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { readTextFile } from 'flotilla/engine';
+import { readTextFile } from 'flotilla/internal';
 import { truncated } from '../kernel/truncated.ts';
 import type { FaultSelection } from '../scenario/swarm.ts';
 import type { SimulateOptions } from '../simulation/options.ts';

@@ -1,6 +1,6 @@
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { rejectUnknownOptions } from 'flotilla/engine';
+import { rejectUnknownOptions } from 'flotilla/internal';
 import type { Scenario } from '../scenario/scenario.ts';
 import type { AppUrl } from '../simulation/options.ts';
 import type { Report } from '../simulation/report.ts';

@@ -1,6 +1,6 @@
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
-import { printable } from 'flotilla/engine';
+import { printable } from 'flotilla/internal';
 
 /** The part of Vitest that is used here. */
 export interface Vitest {

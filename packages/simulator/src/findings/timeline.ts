@@ -1,4 +1,4 @@
-import { faults } from 'flotilla/engine';
+import { faults } from 'flotilla/internal';
 import { keyOfFailure } from '../kernel/assertions.ts';
 import type { FaultRecord } from '../kernel/fault-decisions.ts';
 import type { TraceEntry } from '../kernel/trace.ts';

@@ -19,7 +19,7 @@ import {
 	errorMakers,
 	isSafeToRepeat,
 	type Operation,
-} from 'flotilla/gateway';
+} from 'flotilla/internal';
 import { originOf, type WebDoubles } from './web-doubles.ts';
 
 type OperationsOf<C> =

@@ -46,7 +46,7 @@ export async function start(app: MachineApp): Promise<Fleet> {
 	const databases =
 		app.group &&
 		((await own(replicationUrl)) as typeof import('flotilla/replication')).replicated(app.group);
-	const engine = (await own(engineUrl)) as unknown as OwnEngine;
+	const engine = (await own(internalUrl)) as unknown as OwnEngine;
 	const host = hostWith(engine);
 	const loaded = appOf(appUrl, await loadApp(appUrl, incarnation, load));
 	return run(watched(withSimulatedApis(loaded), engine), {
@@ -78,7 +78,7 @@ function watchedGroup(group: Replicated, watch: MachineApp['watchDatabases']): R
 
 const runUrl = import.meta.resolve('flotilla/run');
 const replicationUrl = import.meta.resolve('flotilla/replication');
-const engineUrl = import.meta.resolve('flotilla/engine');
+const internalUrl = import.meta.resolve('flotilla/internal');
 
 /** Loads an app to read its list of services, without running it. */
 export async function inspectApp(appUrl: string, load: LoadOptions): Promise<App> {
@@ -96,8 +96,8 @@ export async function inspectApp(appUrl: string, load: LoadOptions): Promise<App
 /** Empties the caches by which earlier runs of this thread could change the next one. */
 export async function clearPlatformCaches(load: LoadOptions): Promise<void> {
 	if (load.ownPlatform) return;
-	const engine = await loadIncarnation(engineUrl, ++lastIncarnation, load);
-	(engine as typeof import('flotilla/engine')).clearSqlTemplates();
+	const internal = await loadIncarnation(internalUrl, ++lastIncarnation, load);
+	(internal as typeof import('flotilla/internal')).clearSqlTemplates();
 }
 
 function appOf(url: string, module: Readonly<Record<string, unknown>>): App {

@@ -1,5 +1,5 @@
 import type { Contract } from 'flotilla';
-import { capitalized } from 'flotilla/gateway';
+import { capitalized } from 'flotilla/internal';
 import { reportEscape } from '../globals/escape.ts';
 import type { Kernel, SimulatedProcess } from '../kernel/kernel.ts';
 import { MachineProcess } from '../kernel/process.ts';

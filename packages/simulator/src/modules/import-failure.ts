@@ -1,5 +1,5 @@
 import { explainLoadFailure, isLoadFailure } from '@flotilla/loader';
-import { withCauses } from 'flotilla/engine';
+import { withCauses } from 'flotilla/internal';
 import { framesOf, messageOf } from '../kernel/assertions.ts';
 import { fullStackOf } from '../kernel/full-stack.ts';
 import { runOutside } from '../kernel/kernel.ts';

@@ -1,9 +1,5 @@
-import {
-	type Address,
-	type ByteStream,
-	type ByteStreamHandlers,
-	hostLimits,
-} from 'flotilla/engine';
+import type { Address, ByteStream, ByteStreamHandlers } from 'flotilla/engine';
+import { hostLimits } from 'flotilla/internal';
 import { hashOf } from '../kernel/chance.ts';
 import { type ConnectionEnd, type EndUser, joined, type Segment } from './connection-end.ts';
 import { Lifecycle } from './lifecycle.ts';

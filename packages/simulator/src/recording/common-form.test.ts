@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { typedText } from 'flotilla/engine';
+import { typedText } from 'flotilla/internal';
 import { commonRows, commonStatement, numberOr } from './common-form.ts';
 
 test('placeholders may repeat and come in any order, and literals hide them', () => {

@@ -1,13 +1,8 @@
 // A query library sends one text with placeholders, passes numbers as text, and gets rows as lists. The recording converts
 // all of that into the form of a template, so that no check has to know the difference.
 
-import {
-	isTypedText,
-	type RawRow,
-	type SqlResult,
-	type SqlRow,
-	type SqlStatement,
-} from 'flotilla/engine';
+import type { RawRow, SqlResult, SqlRow, SqlStatement } from 'flotilla/engine';
+import { isTypedText } from 'flotilla/internal';
 import { asTemplate } from '../database/statement-text.ts';
 import { isQuantity } from './values.ts';
 

@@ -1,6 +1,11 @@
 import type { App, Contract, Service } from 'flotilla';
-import { type currentContext, lastingAddress, type WorkOrigin } from 'flotilla/engine';
-import { identityOf, type Operation } from 'flotilla/gateway';
+import {
+	type currentContext,
+	identityOf,
+	lastingAddress,
+	type Operation,
+	type WorkOrigin,
+} from 'flotilla/internal';
 import type { Projection } from 'flotilla/projections';
 import { mapped } from '../kernel/collections.ts';
 import { captureCallSite } from './call-site.ts';

@@ -1,6 +1,6 @@
 import { isDeclaredError, type Principal } from 'flotilla';
 import type { SqlRow, SqlStatement } from 'flotilla/engine';
-import type { Operation } from 'flotilla/gateway';
+import type { Operation } from 'flotilla/internal';
 import type { Timeout } from '../kernel/kernel.ts';
 import type { BindingSite, CallSite } from './call-site.ts';
 import type { SqlShape } from './sql-shape.ts';

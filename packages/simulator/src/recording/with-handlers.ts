@@ -1,5 +1,5 @@
 import type { Service } from 'flotilla';
-import type { Operation } from 'flotilla/gateway';
+import type { Operation } from 'flotilla/internal';
 import { mapped } from '../kernel/collections.ts';
 
 export type Handler = (input: unknown, call: never) => unknown;

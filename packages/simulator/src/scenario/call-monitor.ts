@@ -1,6 +1,6 @@
 import type { App, Client, Contract, Principal, Result } from 'flotilla';
-import type { Operation } from 'flotilla/gateway';
-import { identityOf } from 'flotilla/gateway';
+import type { Operation } from 'flotilla/internal';
+import { identityOf } from 'flotilla/internal';
 import { isPromise } from '../kernel/assertions.ts';
 import { Latest, mapped } from '../kernel/collections.ts';
 import { type CallSite, captureCallSite } from '../recording/call-site.ts';

@@ -1,5 +1,5 @@
 import { errorTable, isFlotillaError } from 'flotilla';
-import { withCauses } from 'flotilla/engine';
+import { withCauses } from 'flotilla/internal';
 import { messageOf } from '../kernel/assertions.ts';
 import type { Kernel, SimulatedProcess } from '../kernel/kernel.ts';
 import { describeError } from '../modules/import-failure.ts';

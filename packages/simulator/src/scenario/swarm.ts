@@ -1,4 +1,5 @@
-import { type FaultName, faults, type PlatformState, platformStates } from 'flotilla/engine';
+import type { FaultName } from 'flotilla/engine';
+import { faults, type PlatformState, platformStates } from 'flotilla/internal';
 import type { Chance } from '../kernel/chance.ts';
 
 /** Faults by name. A name that ends in `*` selects all that begin with the part before it. */

@@ -1,5 +1,5 @@
 import type { App } from 'flotilla';
-import { lastingAddress } from 'flotilla/engine';
+import { lastingAddress } from 'flotilla/internal';
 import type { ReadRows } from '../kernel/assertions.ts';
 
 type Service = App['services'][number];

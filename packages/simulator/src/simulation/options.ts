@@ -1,6 +1,6 @@
 import { types } from 'node:util';
 import type { App } from 'flotilla';
-import { platformStates, resolveLimits } from 'flotilla/engine';
+import { platformStates, resolveLimits } from 'flotilla/internal';
 import type { RunOptions } from 'flotilla/run';
 import type { FaultSelection } from '../scenario/swarm.ts';
 import { areScriptedCalls, type ScriptedCall } from '../workload/script/script.ts';

@@ -1,5 +1,6 @@
 import type { App } from 'flotilla';
-import { type DatabaseDeclaration, schemaOf } from 'flotilla/engine';
+import type { DatabaseDeclaration } from 'flotilla/engine';
+import { schemaOf } from 'flotilla/internal';
 import type { DatabaseEngine, EngineSurroundings } from '../database/database-engine.ts';
 import { PostgresEngine } from '../database/postgres-engine.ts';
 import type { SimulateOptions } from './options.ts';

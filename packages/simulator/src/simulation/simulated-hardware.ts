@@ -6,12 +6,11 @@ import type {
 	FaultPoints,
 	Host,
 	OpenDatabaseOptions,
-	PlatformState,
-	SqliteValue,
 	SqlRow,
 	SqlStatement,
 } from 'flotilla/engine';
-import { defaultLimits } from 'flotilla/engine';
+import type { PlatformState, SqliteValue } from 'flotilla/internal';
+import { defaultLimits } from 'flotilla/internal';
 import { cryptographyOf } from '../cryptography/simulated-cryptography.ts';
 import { Copies } from '../database/copies.ts';
 import { DatabaseMachine } from '../database/database-machine.ts';

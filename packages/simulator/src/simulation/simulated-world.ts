@@ -1,6 +1,7 @@
 import { type App, type Client, type Contract, type ErrorCode, isFlotillaError } from 'flotilla';
 import type { AdminPage, AdminRequest } from 'flotilla/admin';
-import { describeFrames, rejectUnknownOptions, type SqlStatement } from 'flotilla/engine';
+import type { SqlStatement } from 'flotilla/engine';
+import { describeFrames, rejectUnknownOptions } from 'flotilla/internal';
 import type { ReplicatedOptions } from 'flotilla/replication';
 import { type Endpoint, type Fleet, type Registry, staticRegistry } from 'flotilla/run';
 import {

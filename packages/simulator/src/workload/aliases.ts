@@ -1,4 +1,4 @@
-import type { Operation } from 'flotilla/gateway';
+import type { Operation } from 'flotilla/internal';
 import { type Binding, bindingsOf } from '../recording/bindings.ts';
 import { type HandlerRun, type RecordedStatement, rootOf } from '../recording/records.ts';
 import { scalarsIn } from '../recording/values.ts';

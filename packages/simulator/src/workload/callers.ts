@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { errorTable, isDeclaredError, isFlotillaError, type Principal } from 'flotilla';
-import { identityOf } from 'flotilla/gateway';
+import { identityOf } from 'flotilla/internal';
 import { keyOf } from '../recording/recorded-service.ts';
 import { textOf } from '../recording/recording.ts';
 import { type HandlerRun, hasEffect, hasResponded, outermostOf } from '../recording/records.ts';

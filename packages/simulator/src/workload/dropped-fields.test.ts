@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { contract } from 'flotilla';
-import type { Operation } from 'flotilla/gateway';
+import type { Operation } from 'flotilla/internal';
 import { z } from 'zod';
 import { droppedFieldsOf, withoutDroppedFields } from './dropped-fields.ts';
 

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import type { Operation } from 'flotilla/gateway';
+import type { Operation } from 'flotilla/internal';
 import type { Schema } from './literals.ts';
 
 /** Such as `['lines', '0', 'sku']`. */

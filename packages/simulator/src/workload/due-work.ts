@@ -1,6 +1,6 @@
 import { isFlotillaError } from 'flotilla';
 import type { JobSummary, ReaderStatus, SagaSummary } from 'flotilla/admin';
-import { withCauses } from 'flotilla/engine';
+import { withCauses } from 'flotilla/internal';
 import type { Recording } from '../recording/recording.ts';
 import {
 	errorOf,

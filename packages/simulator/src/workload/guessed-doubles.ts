@@ -1,6 +1,6 @@
 import { type Contract, isFlotillaError } from 'flotilla';
 import type { RandomSource } from 'flotilla/engine';
-import type { Operation } from 'flotilla/gateway';
+import type { Operation } from 'flotilla/internal';
 import { addApiDouble } from '../machine/api-doubles.ts';
 import { doubleExample, originOf, type WebDoubles } from '../machine/web-doubles.ts';
 import { type CallSite, captureCallSite, linesOf } from '../recording/call-site.ts';

@@ -1,4 +1,4 @@
-import { withCauses } from 'flotilla/engine';
+import { withCauses } from 'flotilla/internal';
 import { type Chance, hashOf } from '../kernel/chance.ts';
 import { linesOf } from '../recording/call-site.ts';
 import { type Action, type HandlerRun, isWritingRequest } from '../recording/records.ts';

@@ -1,4 +1,4 @@
-import { type Operation, resolveReference } from 'flotilla/gateway';
+import { type Operation, resolveReference } from 'flotilla/internal';
 import { isStateColumn } from '../recording/values.ts';
 import type { AliasNames } from './aliases.ts';
 import type { Choices, Weighted } from './choices.ts';

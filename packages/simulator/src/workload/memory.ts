@@ -1,5 +1,5 @@
-import type { Operation } from 'flotilla/gateway';
-import { missingScope } from 'flotilla/gateway';
+import type { Operation } from 'flotilla/internal';
+import { missingScope } from 'flotilla/internal';
 import { textOf } from '../recording/recording.ts';
 import { isCancelled } from '../recording/values.ts';
 import type { Exchange } from '../scenario/call-monitor.ts';

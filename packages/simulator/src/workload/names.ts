@@ -1,4 +1,4 @@
-import type { Operation } from 'flotilla/gateway';
+import type { Operation } from 'flotilla/internal';
 import { memoized } from '../kernel/collections.ts';
 import type { Scalar } from './entity.ts';
 

@@ -1,5 +1,5 @@
 import type { Principal } from 'flotilla';
-import type { Operation } from 'flotilla/gateway';
+import type { Operation } from 'flotilla/internal';
 import { Chance, hashOf } from '../kernel/chance.ts';
 import { setsUpCaller } from './names.ts';
 

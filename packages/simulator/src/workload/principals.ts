@@ -1,6 +1,6 @@
 import type { Principal } from 'flotilla';
-import type { Operation } from 'flotilla/gateway';
-import { scopesOf } from 'flotilla/gateway';
+import type { Operation } from 'flotilla/internal';
+import { scopesOf } from 'flotilla/internal';
 import type { Choices } from './choices.ts';
 import type { Entity } from './entity.ts';
 

@@ -1,4 +1,4 @@
-import type { Operation } from 'flotilla/gateway';
+import type { Operation } from 'flotilla/internal';
 import type { Entity, Scalar } from './entity.ts';
 import type { Ids } from './ids.ts';
 import { type Field, isKey } from './names.ts';

@@ -1,6 +1,6 @@
 import type { App, Contract } from 'flotilla';
-import { rejectUnknownOptions } from 'flotilla/engine';
-import type { Operation } from 'flotilla/gateway';
+import type { Operation } from 'flotilla/internal';
+import { rejectUnknownOptions } from 'flotilla/internal';
 import type { WorkloadOptions } from '../scenario/workload-options.ts';
 import type { Schema } from './literals.ts';
 import { isPrincipal } from './script/script.ts';

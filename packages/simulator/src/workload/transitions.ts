@@ -1,4 +1,4 @@
-import type { Operation } from 'flotilla/gateway';
+import type { Operation } from 'flotilla/internal';
 import { UNKNOWN } from './memory.ts';
 import type { Field } from './names.ts';
 

@@ -8,12 +8,8 @@ import { after, test } from 'node:test';
 import { postgres } from '@flotilla/postgres';
 import { app, contract, service, sql } from 'flotilla';
 import { adminClient, GroupCommitAdmin } from 'flotilla/admin';
-import {
-	type Database,
-	type DatabaseDeclaration,
-	defaultLimits,
-	type SqlStatement,
-} from 'flotilla/engine';
+import type { Database, DatabaseDeclaration, SqlStatement } from 'flotilla/engine';
+import { defaultLimits } from 'flotilla/internal';
 import { run } from 'flotilla/run';
 import pg from 'pg';
 import { z } from 'zod';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import { codeOf, describe, tokenize } from 'flotilla/engine';
+import { codeOf, describe, tokenize } from 'flotilla/internal';
 import { scanSync } from 'libpg-query';
 import { generatedStatements } from './generated-statements.ts';
 import { summaryOfDescription, summaryOfPostgres } from './postgres-parser.ts';

@@ -1,5 +1,5 @@
 // Lists the names in a statement, according to PostgreSQL's own parser.
-import type { Description } from 'flotilla/engine';
+import type { Description } from 'flotilla/internal';
 import { loadModule, parseSync } from 'libpg-query';
 
 await loadModule();

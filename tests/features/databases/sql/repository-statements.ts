@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { splitScript } from 'flotilla/engine';
+import { splitScript } from 'flotilla/internal';
 import { summaryOfPostgres } from './postgres-parser.ts';
 
 const root = join(import.meta.dirname, '../../../..');

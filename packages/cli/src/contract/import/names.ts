@@ -1,4 +1,4 @@
-import { capitalized } from 'flotilla/gateway';
+import { capitalized } from 'flotilla/internal';
 
 /** The longest name of a contract or an operation. */
 const LENGTH_MAX = 40;

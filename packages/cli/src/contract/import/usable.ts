@@ -6,7 +6,7 @@ import {
 	type Schema,
 	stream,
 } from 'flotilla';
-import { checkHttp } from 'flotilla/gateway';
+import { checkHttp } from 'flotilla/internal';
 import type { ImportedContract, ImportedOperation } from './imported-api.ts';
 import { Inexpressible, type Notes } from './notes.ts';
 import type { Definitions, SchemaNode } from './schemas/schema-node.ts';

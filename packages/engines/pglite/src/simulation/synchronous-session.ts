@@ -4,7 +4,8 @@ import {
 	type StatementResponse,
 	toParameter,
 } from '@flotilla/postgres/protocol';
-import { describe, type SqlValue } from 'flotilla/engine';
+import type { SqlValue } from 'flotilla/engine';
+import { describe } from 'flotilla/internal';
 import { type DatabaseError, serialize } from 'pg-protocol';
 import type {
 	CommandCompleteMessage,

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import type { App } from 'flotilla';
 import { adminClient, ReplicationAdmin } from 'flotilla/admin';
 import { nodeHost } from 'flotilla/engine';
-import { catchUpMembers } from 'flotilla/replication';
+import { catchUpMembers } from 'flotilla/internal/replication';
 import { connectToPorts, type OperationsPort, readPort } from '../../admin/operations-port.ts';
 import { backupLimits } from '../limits.ts';
 import { noDatabase, type Source } from '../open-source.ts';

@@ -3,7 +3,7 @@ import { copyFile, mkdir, open, readdir, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { App } from 'flotilla';
 import { nodeHost } from 'flotilla/engine';
-import { seedMember } from 'flotilla/replication';
+import { seedMember } from 'flotilla/internal/replication';
 import { fail } from '../options.ts';
 import { syncDirectory } from '../snapshot/file.ts';
 import { type GroupLocation, hasMember, lockMembers, replicatedIn } from './member-directories.ts';

@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { mkdir, readdir, rename } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { App } from 'flotilla';
-import { findAppData, openAppDatabases, type StoredData } from 'flotilla/run';
+import { findAppData, openAppDatabases, type StoredData } from 'flotilla/internal/run';
 import { fail } from '../options.ts';
 import { syncDirectory } from '../snapshot/file.ts';
 

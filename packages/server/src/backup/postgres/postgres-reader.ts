@@ -1,5 +1,5 @@
 import type { Service } from 'flotilla';
-import { afterPhrase, codeOf, nameOf } from 'flotilla/engine';
+import { afterPhrase, codeOf, nameOf } from 'flotilla/internal';
 import { backupLimits } from '../limits.ts';
 import { fail } from '../options.ts';
 import {

@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type Database, type SqlRow, type SqlSession, toolPrefix } from 'flotilla/engine';
+import type { Database, SqlRow, SqlSession } from 'flotilla/engine';
+import { toolPrefix } from 'flotilla/internal';
 import { fail } from '../options.ts';
 import { literal } from '../tables.ts';
 

@@ -1,4 +1,4 @@
-import type { Operation } from 'flotilla/gateway';
+import type { Operation } from 'flotilla/internal';
 import type { AliasNames } from '../aliases.ts';
 import { isScalar, type Scalar } from '../entity.ts';
 import { affinityOf, type Field, isKey, topicOf, wordsOf } from '../names.ts';

@@ -1,5 +1,5 @@
-import type { Operation } from 'flotilla/gateway';
-import { missingScope } from 'flotilla/gateway';
+import type { Operation } from 'flotilla/internal';
+import { missingScope } from 'flotilla/internal';
 import { droppedFieldsOf } from '../dropped-fields.ts';
 import type { Schema } from '../literals.ts';
 import { problemOf, type Target } from '../targets.ts';

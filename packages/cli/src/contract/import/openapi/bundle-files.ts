@@ -3,7 +3,7 @@ import { dirname, join, relative, sep } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { bundle, type FileInfo } from '@apidevtools/json-schema-ref-parser';
 import { UsageError } from '@flotilla/server/cli';
-import { readTextFile } from 'flotilla/engine';
+import { readTextFile } from 'flotilla/internal';
 import { parse } from 'yaml';
 import type { Notes } from '../notes.ts';
 

@@ -1,5 +1,5 @@
 import { UsageError } from '@flotilla/server/cli';
-import { type JsonSchema, resolveReference } from 'flotilla/gateway';
+import { type JsonSchema, resolveReference } from 'flotilla/internal';
 import type { Notes } from '../notes.ts';
 import type { SchemaReader } from '../schemas/schema-reader.ts';
 import { bundleFiles } from './bundle-files.ts';

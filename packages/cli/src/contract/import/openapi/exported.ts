@@ -1,6 +1,6 @@
 // A document of `flotilla contract export` also has the headers and errors of the platform, which are no part of its contracts.
 import type { HttpBinding, HttpShape } from 'flotilla';
-import { basePathOf } from 'flotilla/gateway';
+import { basePathOf } from 'flotilla/internal';
 import {
 	type ImportedContract,
 	type ImportedErrors,

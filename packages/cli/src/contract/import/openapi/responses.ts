@@ -1,6 +1,6 @@
 import { STATUS_CODES } from 'node:http';
 import type { HttpBinding } from 'flotilla';
-import { isAppHeader } from 'flotilla/gateway';
+import { isAppHeader } from 'flotilla/internal';
 import type { ImportedErrors, ImportedOperation } from '../imported-api.ts';
 import { camelCase, Names } from '../names.ts';
 import { Inexpressible } from '../notes.ts';

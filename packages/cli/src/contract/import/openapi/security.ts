@@ -1,5 +1,5 @@
 import type { CommandDefinition, TokenSource } from 'flotilla';
-import { capitalized } from 'flotilla/gateway';
+import { capitalized } from 'flotilla/internal';
 import {
 	type OpenApi,
 	type Route,

@@ -2,7 +2,7 @@ import { realpathSync, statSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { UsageError } from '@flotilla/server/cli';
-import { readTextFile } from 'flotilla/engine';
+import { readTextFile } from 'flotilla/internal';
 import protobuf from 'protobufjs';
 import type { Notes } from '../notes.ts';
 

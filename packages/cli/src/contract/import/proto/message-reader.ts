@@ -1,4 +1,4 @@
-import { protoFieldName, wrappedScalars } from 'flotilla/gateway';
+import { protoFieldName, wrappedScalars } from 'flotilla/internal';
 import protobuf from 'protobufjs';
 import type { Notes } from '../notes.ts';
 import { type Definitions, referenceTo, type SchemaNode } from '../schemas/schema-node.ts';

@@ -1,5 +1,4 @@
-import { readTextFile } from 'flotilla/engine';
-import { capitalized } from 'flotilla/gateway';
+import { capitalized, readTextFile } from 'flotilla/internal';
 import type protobuf from 'protobufjs';
 import type { ImportedApi, ImportedContract, ImportedOperation } from '../imported-api.ts';
 import { contractName, firstSentence, Names, operationNamer } from '../names.ts';

@@ -8,7 +8,7 @@ import {
 	type LockedContract,
 	lockContracts,
 	type Operation,
-} from 'flotilla/gateway';
+} from 'flotilla/internal';
 import protobuf from 'protobufjs';
 import {
 	type ImportedApi,

@@ -1,5 +1,5 @@
 // The keywords of JSON Schema for which zod has no counterpart.
-import type { JsonSchema } from 'flotilla/gateway';
+import type { JsonSchema } from 'flotilla/internal';
 import { ALSO, expressionOf } from './keywords.ts';
 import { type Check, excluding, matching, type SchemaNode } from './schema-node.ts';
 

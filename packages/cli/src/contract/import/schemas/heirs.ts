@@ -1,4 +1,4 @@
-import { type JsonSchema, resolveReference } from 'flotilla/gateway';
+import { type JsonSchema, resolveReference } from 'flotilla/internal';
 
 /**
  * The fields that schemas add to a base by `allOf`, if they are `readOnly` or `writeOnly`, or may contain such fields. The base

@@ -1,4 +1,4 @@
-import type { JsonSchema } from 'flotilla/gateway';
+import type { JsonSchema } from 'flotilla/internal';
 
 const ofNumbers = ['minimum', 'maximum', 'exclusiveMinimum', 'exclusiveMaximum', 'multipleOf'];
 

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { UsageError } from '@flotilla/server/cli';
-import type { JsonSchema } from 'flotilla/gateway';
+import type { JsonSchema } from 'flotilla/internal';
 import { ALSO, rulesOf } from './keywords.ts';
 
 const ALTERNATIVES_MAX = 1_000;

@@ -1,4 +1,4 @@
-import type { JsonSchema } from 'flotilla/gateway';
+import type { JsonSchema } from 'flotilla/internal';
 import { z } from 'zod';
 import { checkedFormats, requestFormats } from './formats.ts';
 import { boundsOf, expressionOf } from './keywords.ts';

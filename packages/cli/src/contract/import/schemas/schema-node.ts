@@ -1,4 +1,4 @@
-import type { ProtobufAnnotations } from 'flotilla/gateway';
+import type { ProtobufAnnotations } from 'flotilla/internal';
 
 /** A JSON Schema of the subset that becomes zod: a reference, a union, an intersection, constants, or one type with its rules. */
 export interface SchemaNode extends ProtobufAnnotations {

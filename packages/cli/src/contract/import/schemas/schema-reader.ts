@@ -1,5 +1,5 @@
 import { UsageError } from '@flotilla/server/cli';
-import { type JsonSchema, resolveReference } from 'flotilla/gateway';
+import { type JsonSchema, resolveReference } from 'flotilla/internal';
 import { Names } from '../names.ts';
 import type { Notes } from '../notes.ts';
 import { furtherChecks, uncheckedRule } from './further-rules.ts';

@@ -1,4 +1,4 @@
-import { wrappedScalars } from 'flotilla/gateway';
+import { wrappedScalars } from 'flotilla/internal';
 import { zodFormats } from '../schemas/formats.ts';
 import { expressionOf } from '../schemas/keywords.ts';
 import type { SchemaNode } from '../schemas/schema-node.ts';

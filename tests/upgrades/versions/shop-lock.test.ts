@@ -2,10 +2,12 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { lockAggregates } from 'flotilla/event-sourcing';
-import { compareLocks, lockContracts } from 'flotilla/gateway';
-import shop from './app.ts';
+import { compareLocks, lockContracts } from 'flotilla/internal';
+import shop from '../../../examples/shop/app/src/app.ts';
 
-const lock = JSON.parse(readFileSync(new URL('../contracts.lock.json', import.meta.url), 'utf8'));
+const lock = JSON.parse(
+	readFileSync(new URL('../../../examples/shop/app/contracts.lock.json', import.meta.url), 'utf8'),
+);
 const contracts = shop.services.flatMap(({ contract, olderVersions = [] }) => [
 	contract,
 	...olderVersions.map((older) => older.contract),

@@ -26,17 +26,3 @@ export class CallCounts {
 		}
 	}
 }
-
-/** A count in a report. The wire keeps the first names of the decisions. */
-interface WireCallCount extends Pick<CallCount, 'from' | 'to' | 'allowed'> {
-	readonly refused: number;
-	readonly wouldRefuse: number;
-}
-
-export function toWireCount({ denied, wouldDeny, ...rest }: CallCount): WireCallCount {
-	return { ...rest, refused: denied, wouldRefuse: wouldDeny };
-}
-
-export function fromWireCount({ refused, wouldRefuse, ...rest }: WireCallCount): CallCount {
-	return { ...rest, denied: refused, wouldDeny: wouldRefuse };
-}

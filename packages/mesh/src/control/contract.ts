@@ -24,8 +24,7 @@ const Instance = z.object({
 
 const Snapshot = z.object({
 	revision: Count,
-	// Control planes of earlier releases send `external` as `foreign`. Processes do not use it.
-	policy: Policy.omit({ external: true }).extend({ foreign: z.array(ServiceName).exactOptional() }),
+	policy: Policy,
 	authorities: z.array(certificate),
 	instances: z.array(Instance),
 });
@@ -34,8 +33,8 @@ const Calls = z.object({
 	from: ServiceName,
 	to: ServiceName,
 	allowed: Count,
-	refused: Count,
-	wouldRefuse: Count,
+	denied: Count,
+	wouldDeny: Count,
 });
 
 const Report = z.object({

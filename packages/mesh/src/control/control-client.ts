@@ -4,7 +4,6 @@ import { httpClient } from 'flotilla/client';
 import { connectingTls, transportLimits } from 'flotilla/internal';
 import type { TlsOptions } from 'flotilla/run';
 import { Agent, fetch } from 'undici';
-import { toWireCount } from './call-counts.ts';
 import { Control } from './contract.ts';
 import { type ControlClient, controlPlaneName } from './messages.ts';
 
@@ -40,8 +39,7 @@ export function controlClient(url: string, tls: TlsOptions): ControlClient {
 		join: (input) => client.join(input).catch(explained),
 		renew: (input) => client.renew(input).catch(explained),
 		delegate: (input) => client.delegate(input).catch(explained),
-		report: (report) =>
-			client.report({ ...report, calls: report.calls.map(toWireCount) } as never).catch(explained),
+		report: (report) => client.report(report as never).catch(explained),
 		status: () => client.status().catch(explained) as never,
 		follow: () => client.follow() as never,
 		close: () => void dispatcher.destroy(),

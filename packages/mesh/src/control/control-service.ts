@@ -2,7 +2,6 @@ import { isDeepStrictEqual } from 'node:util';
 import { type Call, FlotillaError, isFlotillaError, type Service, service } from 'flotilla';
 import { bareMessage } from 'flotilla/internal';
 import { authoritiesIn } from '../identity/join-token.ts';
-import { fromWireCount } from './call-counts.ts';
 import { Control } from './contract.ts';
 import type { ControlStore } from './control-store.ts';
 import { type KubernetesOptions, reviewToken } from './kubernetes.ts';
@@ -48,10 +47,7 @@ export function controlService(
 			report: (report, call) =>
 				respond('report', () => {
 					const isKnown = isDeepStrictEqual(state.instanceOf(processOf(call)), report.instance);
-					const result = state.report(processOf(call), {
-						...report,
-						calls: report.calls.map(fromWireCount),
-					});
+					const result = state.report(processOf(call), report);
 					// Only a change of the registry is urgent. The next tick stores the rest.
 					return isKnown ? result : store.saved(result);
 				}),

@@ -36,13 +36,8 @@ export function edgeBetween(parent: Shape, child: Shape): Edge | undefined {
 /** The SLO that a span carries in its attributes. */
 export function sloOf(shape: Shape): Slo | undefined {
 	const { attributes } = shape;
-	// Processes of earlier releases send `flotilla.objective.*`.
-	const latencyMs = Number(
-		attributes['flotilla.slo.latency_ms'] ?? attributes['flotilla.objective.within_ms'],
-	);
-	const target = Number(
-		attributes['flotilla.slo.target'] ?? attributes['flotilla.objective.share'],
-	);
+	const latencyMs = Number(attributes['flotilla.slo.latency_ms']);
+	const target = Number(attributes['flotilla.slo.target']);
 	if (!(Number.isFinite(latencyMs) && target > 0 && target < 1)) return undefined;
 	const service = isIncoming(shape) ? shape.service : (shape.peer ?? shape.service);
 	return { service, operation: shape.name, latencyMs, target };

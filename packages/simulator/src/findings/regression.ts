@@ -14,7 +14,7 @@ const MESSAGE_MAX = 10_000;
 
 /** A saved finding, which later runs replay: JSON in `regressions/` beside the scenario. */
 export interface Regression {
-	/** 2 if it has `calls`, and 3 if it has an `engine`. An older simulator would ignore them. */
+	/** The format. Each one only adds optional fields to the one before. */
 	readonly version: 1 | 2 | 3;
 	/** The name of the simulation. */
 	readonly simulation: string;
@@ -69,7 +69,7 @@ export function saveRegression(
 	const { seed, only, calls, failure } = finding;
 	const { kind, name } = failure;
 	const regression: Regression = {
-		version: engine !== undefined ? 3 : calls !== undefined ? 2 : 1,
+		version: 3,
 		simulation,
 		seed,
 		...(only !== undefined && { only }),

@@ -51,9 +51,8 @@ export class Membership {
 	 * Inserts the row of this member, and probes the others, because it may replace one that has crashed.
 	 *
 	 * @param holder The description that others see.
-	 * @param renewals How often it renews at each poll at first.
 	 */
-	async join(holder: string, others: readonly SqlRow[], renewals = 0): Promise<void> {
+	async join(holder: string, others: readonly SqlRow[]): Promise<void> {
 		const { database, clock } = this.#parts;
 		const { name } = this;
 		this.#own = { name, holder };
@@ -62,7 +61,7 @@ export class Membership {
 		await changeGrant(
 			database,
 			sql`
-			insert into flotilla_leases (name, holder, renewal) values (${name}, ${holder}, ${0 - renewals})
+			insert into flotilla_leases (name, holder, renewal) values (${name}, ${holder}, 0)
 			on conflict (name) do nothing`,
 		);
 	}

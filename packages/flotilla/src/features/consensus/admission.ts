@@ -11,7 +11,7 @@ export interface Report extends Identity {
 	readonly ids: readonly string[];
 	/** Absent while it waits to enter. */
 	readonly status?: ReplicaStatus;
-	/** Absent while it has no log, and in earlier versions. */
+	/** Absent while it has no log. */
 	readonly logEnds?: LogEnds;
 }
 

@@ -84,7 +84,6 @@ export class GroupPort {
 	#receive(body: Uint8Array): '' {
 		const { network, identity, log, witness, exposed, receive } = this.#parts;
 		const end = body.indexOf(10);
-		// Earlier versions send no ends.
 		const [from = '', to, senderEnd = '', ownEnd = ''] = textOf(body.subarray(0, end)).split(' ');
 		// The message may be for a former log at this address.
 		if (to !== identity.id) return '';

@@ -1,6 +1,6 @@
 import { uuidV7 } from '../../context/identifiers.ts';
 import { readGrants } from '../../database/leases/lease-table.ts';
-import { isProbed, Membership } from '../../database/leases/membership.ts';
+import { Membership } from '../../database/leases/membership.ts';
 import { databaseLimits } from '../../database/limits.ts';
 import { migrate } from '../../database/migrations/migrate.ts';
 import type { Migration } from '../../database/migrations/migration.ts';
@@ -13,7 +13,7 @@ import type { Address } from '../../host/network.ts';
 import { type Endpoint, type Registry, staticRegistry } from '../../host/registry.ts';
 import { RegistryListeners } from '../../host/registry-listeners.ts';
 import { type Limits, limitTable } from '../../limits.ts';
-import { type Fields, fieldsOf, number, optional, text, texts, whole } from '../fields.ts';
+import { fieldsOf, number, optional, text, texts, whole } from '../fields.ts';
 import type { TransportOptions } from './peers.ts';
 
 /** The name of its database. */
@@ -50,9 +50,6 @@ const HEARTBEAT_MS = limitTable.leaseMs.min / 3;
 /** Two living processes may keep one address for good. Each probe makes the whole fleet write. */
 const DUPLICATES_PROBED_EVERY_MS = 60_000;
 
-/** Earlier versions drop a process that is idle. Beside them it renews at each heartbeat, for an hour at a time. */
-const RENEWALS_BESIDE_EARLIER = 2_160;
-
 /**
  * A registry on the database server of the fleet. Each process registers itself, and is listed until it leaves or fails to
  * renew its lease. Callers probe the listed processes when a connection to one fails, so a healthy fleet writes almost nothing.
@@ -72,9 +69,7 @@ export class DatabaseRegistry implements Registry {
 	#firstRead: Promise<void> | undefined;
 	/** The addresses to which a connection has failed since the last poll. */
 	readonly #suspects = new Set<string>();
-	/** When this process last found its own row idle, on the monotonic clock. */
-	#idleAtMs = -Infinity;
-	/** When this process last probed these instances, on the same clock. */
+	/** When this process last probed these instances, on the monotonic clock. */
 	#probedAtMs = -Infinity;
 
 	/**
@@ -152,7 +147,7 @@ export class DatabaseRegistry implements Registry {
 		const { transport, serves } = this.#parts;
 		const { listen, zone, release, weight } = transport;
 		// Its configured listen name may be the one in its certificate.
-		const entry = { host: listen?.host ?? host, port, zone, release, weight, serves, idles: true };
+		const entry = { host: listen?.host ?? host, port, zone, release, weight, serves };
 		const entered = Promise.withResolvers<void>();
 		this.#heartbeat = new BackgroundTask({
 			clock: this.#parts.host.clock,
@@ -184,18 +179,10 @@ export class DatabaseRegistry implements Registry {
 
 	/** Renews the row of this process, or inserts it if it is missing. */
 	async #beat(entry: string): Promise<void> {
-		const { host, limits } = this.#parts;
 		const membership = this.#membership;
 		const [own] = await this.#read(sql`name = ${membership.name}`);
-		const nowMs = host.clock.monotonicMs();
-		// This version drops no process that was idle a moment ago.
-		const wasDroppedEarly = nowMs - this.#idleAtMs < limits.leaseMs / 2;
-		this.#idleAtMs = own === undefined || isProbed(own) ? -Infinity : nowMs;
 		if (own !== undefined) return membership.renew(own);
-		const others = await this.#read(membership.isMember);
-		const hasEarlier =
-			wasDroppedEarly || others.some(({ holder }) => fieldsOfEntry(String(holder)).idles !== true);
-		await membership.join(entry, others, hasEarlier ? RENEWALS_BESIDE_EARLIER : 0);
+		await membership.join(entry, await this.#read(membership.isMember));
 		this.#database.notify('instances');
 	}
 
@@ -246,9 +233,9 @@ export class DatabaseRegistry implements Registry {
 	}
 }
 
-/** Reads what a process of this or another version has written. */
+/** Reads what a process has written. */
 function decodeEntry(entry: string): Endpoint & { readonly serves: readonly string[] } {
-	const fields = fieldsOfEntry(entry);
+	const fields = fieldsOf(new TextEncoder().encode(entry));
 	const zone = optional(fields, 'zone', text);
 	const release = optional(fields, 'release', text);
 	const weight = optional(fields, 'weight', number);
@@ -260,10 +247,6 @@ function decodeEntry(entry: string): Endpoint & { readonly serves: readonly stri
 		...(release !== undefined && { release }),
 		...(weight !== undefined && { weight }),
 	};
-}
-
-function fieldsOfEntry(entry: string): Fields {
-	return fieldsOf(new TextEncoder().encode(entry));
 }
 
 function addressOf({ host, port }: Address): string {

@@ -119,8 +119,7 @@ async function whenCurrent(port: OperationsPort): Promise<Origin> {
 	const client = adminClient(ReplicationAdmin, connectToPorts([port]));
 	const ask = async (entries: Entries) => {
 		const [position] = (await client.position({ entries })).items;
-		if (position === undefined)
-			throw new Error(`The member in ${port.data} runs an earlier version.`);
+		if (position === undefined) throw new Error(`The member in ${port.data} reports no position.`);
 		return position;
 	};
 	const { entries: least } = await ask({});

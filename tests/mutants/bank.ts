@@ -344,7 +344,7 @@ export const bank: readonly Mutant[] = [
 	{
 		name: 'deadline ignored',
 		story: 'A call waits for its response as long as it takes.',
-		file: 'packages/flotilla/src/call/call-pipeline.ts',
+		file: 'packages/flotilla/src/call/pending-call.ts',
 		changes: [['		this.#pipeline.deadlines.add(this);\n', '']],
 		simulations: [foundAgain],
 	},
@@ -690,7 +690,7 @@ export const bank: readonly Mutant[] = [
 	{
 		name: 'a burst of calls is placed before one begins',
 		story: 'The choice of an instance may be a promise, and awaiting a value does no harm.',
-		file: 'packages/flotilla/src/call/attempts.ts',
+		file: 'packages/flotilla/src/call/until-response.ts',
 		changes: [
 			[
 				'if (chosen instanceof Promise) this.#sendWhenConnected(chosen);',

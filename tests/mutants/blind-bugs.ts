@@ -61,7 +61,7 @@ export const blindBugs: readonly Mutant[] = [
 	{
 		name: 'effect of the last attempt only',
 		story: 'The last attempt reached no instance, so the call had no effect.',
-		file: 'packages/flotilla/src/call/attempts.ts',
+		file: 'packages/flotilla/src/call/until-response.ts',
 		changes: [
 			[
 				"const effect = isUncertain && last.effect === 'none' ? 'unknown' : last.effect;",

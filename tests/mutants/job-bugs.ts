@@ -17,7 +17,7 @@ export const jobBugs: readonly Mutant[] = [
 	{
 		name: 'lane frees a slot at the timeout',
 		story: 'The call has failed, and the signal of its handler is aborted.',
-		file: `${directory}/call/call-pipeline.ts`,
+		file: `${directory}/call/pending-call.ts`,
 		changes: [['if (!awaitsHandler) this.#fail', 'this.#fail']],
 		simulations: limits,
 	},

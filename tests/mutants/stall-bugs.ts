@@ -1,6 +1,6 @@
 import type { Mutant } from './mutant.ts';
 
-const attempts = 'packages/flotilla/src/call/attempts.ts';
+const attempts = 'packages/flotilla/src/call/until-response.ts';
 
 /** Bugs in the way around a stalled instance, and back to one that has recovered. */
 export const stallBugs: readonly Mutant[] = [

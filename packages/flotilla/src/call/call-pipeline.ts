@@ -1,24 +1,15 @@
 import { captureAsyncContext } from '../context/async-context.ts';
 import { Cancellation } from '../context/cancellation.ts';
-import { isConsistency } from '../context/consistency.ts';
 import type { Context } from '../context/context.ts';
-import { currentContext, runInContext } from '../context/current.ts';
-import { reservedKeyPrefix } from '../context/identity.ts';
+import { currentContext } from '../context/current.ts';
 import type { Principal } from '../context/principal.ts';
 import { TraceContext } from '../context/trace-context.ts';
 import type { Operation } from '../contract/compile-operations.ts';
 import { type DeclaredError, isDeclaredError } from '../contract/declared-error.ts';
-import type { Checked, WireSchema } from '../contract/schema.ts';
-import { checkWhole } from '../contract/union-values.ts';
 import { schemaVersionOf } from '../contract/upcast.ts';
-import { storedForm, wireForm } from '../contract/wire-form.ts';
-import { type ErrorCode, errorTable } from '../errors/error-table.ts';
-import { withCauses } from '../errors/error-text.ts';
-import { FlotillaError, isFlotillaError } from '../errors/flotilla-error.ts';
-import { isRecordedError } from '../errors/recorded-errors.ts';
+import { FlotillaError } from '../errors/flotilla-error.ts';
 import type { Host } from '../host/host.ts';
 import { InFlight } from '../host/in-flight.ts';
-import type { LogLevel } from '../host/logs.ts';
 import type { Limits } from '../limits.ts';
 import type { Activity, Telemetry } from '../telemetry/telemetry.ts';
 import type { Mesh } from '../transport/mesh.ts';
@@ -27,34 +18,16 @@ import type { Branch } from './atomic-calls.ts';
 import { authorizationError } from './authorization.ts';
 import { CallActivities } from './call-activities.ts';
 import { CallContext, type InvokeOptions, usingPlatform } from './call-context.ts';
-import {
-	cancelledError,
-	deadlineError,
-	drainTimeoutError,
-	effectWhileRunning,
-	notStartedError,
-} from './cancellation-errors.ts';
-import { Deadlines, type Expiring } from './deadlines.ts';
-import { effectSoFar, explainKeyReuse, failureOf, invalid, stackOf } from './failure.ts';
+import { levelError, placeError, reservedKeyError } from './caller-mistakes.ts';
+import { deadlineError, notStartedError } from './cancellation-errors.ts';
+import { Deadlines } from './deadlines.ts';
+import { bugIn, logFieldsOf, logLevelOf } from './failure-reports.ts';
 import type { InnerCommand } from './inner-commands.ts';
-import { ifRecorded, mayBeRetry } from './invalid-retry.ts';
-import type { Logger } from './logger.ts';
-import { isAdmissionRejection } from './retry.ts';
+import type { LocalOperation, Registered } from './local-operation.ts';
+import { type CallOwner, OpenedCall, PendingCall } from './pending-call.ts';
 import { SentInput, upcastError, upcastInput } from './sent-input.ts';
 import { StreamingResult } from './streaming-result.ts';
 import { SupervisedCalls } from './supervised-calls.ts';
-
-/** An operation that this process can run. */
-export interface LocalOperation {
-	readonly operation: Operation;
-	/** The handler with everything around it, such as the idempotency of a command. */
-	readonly run: (input: never, call: never) => unknown;
-	readonly logger: Logger;
-	/** Whether `run` only passes the call on to another version of the operation. */
-	readonly isForwarding?: boolean;
-	/** For a command with records: whether an earlier attempt of the call has left one, or is about to. */
-	readonly hasRecord?: ((call: CallContext) => Promise<boolean>) | undefined;
-}
 
 export interface CallPipelineParts {
 	readonly host: Host;
@@ -65,21 +38,11 @@ export interface CallPipelineParts {
 	readonly admission?: CallAdmission | undefined;
 }
 
-interface Registered extends LocalOperation {
-	readonly activities: CallActivities;
-	/** Whether it runs in another process; `run` then sends the call there. */
-	readonly isRemote: boolean;
-	/** Whether its callee is no service, and so has no records. */
-	readonly isExternalApi?: boolean;
-	/** Replaces `run` for a call with a `Supervisor`. */
-	readonly runSupervised: LocalOperation['run'];
-}
-
 /**
  * Runs every call, wherever its callee is: validation, copies instead of shared objects, context,
  * deadline, cancellation and telemetry are the same for all.
  */
-export class CallPipeline {
+export class CallPipeline implements CallOwner {
 	/** Decides the calls that are served here, also those within this process. */
 	readonly mesh: Mesh | undefined;
 	readonly limits: Limits;
@@ -262,18 +225,8 @@ export class CallPipeline {
 		target: Registered | undefined,
 		parent: Context | undefined,
 	): FlotillaError | undefined {
-		if (parent?.inTransaction) {
-			const message = `${operation.address} was called inside a transaction and did not run.`;
-			return new FlotillaError('FLOTILLA_CALL_IN_TX', message);
-		}
-		if (parent instanceof CallContext && parent.command?.state === 'betweenSteps') {
-			const message = `${operation.address} did not run: ${parent.operation.address} called it outside of a step.`;
-			return new FlotillaError('FLOTILLA_CALL_OUTSIDE_STEP', message);
-		}
-		if (parent instanceof CallContext && operation.kind !== 'query') {
-			const rejection = innerCommandRejection(operation, parent);
-			if (rejection !== undefined) return rejection;
-		}
+		const misplaced = placeError(operation, parent);
+		if (misplaced !== undefined) return misplaced;
 		// During closing, calls in progress may still make the calls that they need.
 		if (target === undefined || (this.#closing !== undefined && parent === undefined)) {
 			const message = `${operation.address} does not run in this process, or is stopping.`;
@@ -425,25 +378,15 @@ export class CallPipeline {
 	): void {
 		if (error.effect === 'none') call.tookNoEffect();
 		if (!isDeclaredError(error)) call.inner?.unresolved();
-		const { code, message, effect, cause } = error;
-		const fields: Record<string, unknown> = { effect, error: message };
-		if (bugs.has(code) && cause !== undefined) fields.stack = stackOf(cause);
-		activity.ended(call.trace, startMs, code, fields, logLevelOf(error));
+		activity.ended(call.trace, startMs, error.code, logFieldsOf(error), logLevelOf(error));
 		this.reportBug(call, error);
 	}
 
-	/** Reports to the host a failure that is neither declared, nor the caller's mistake, nor a reason to retry. */
+	/** Reports a failure to the host, if it is a bug. */
 	reportBug({ operation }: CallContext, error: DeclaredError | FlotillaError): void {
-		if (this.#host.onHandlerError === undefined || isDeclaredError(error)) return;
-		const { code, cause } = error;
-		if (errorTable[code]?.status !== 500 || isRecordedError(code)) return;
-		// Another process has reported its own failure. Only the caller sees that a response does not fit its contract.
-		const isRemote = this.#operations.get(operation.address)?.isRemote;
-		const root = withCauses(error).at(-1);
-		const isReceived = isRemote && isFlotillaError(root) && errorTable[root.code]?.status === 500;
-		if (isReceived && code !== 'FLOTILLA_OUTPUT_INVALID') return;
-		const isWrapper = code === 'FLOTILLA_HANDLER_FAILED' && cause !== undefined;
-		this.#host.onHandlerError(operation.address, isWrapper ? cause : error);
+		if (this.#host.onHandlerError === undefined) return;
+		const bug = bugIn(error, this.#operations.get(operation.address)?.isRemote === true);
+		if (bug !== undefined) this.#host.onHandlerError(operation.address, bug);
 	}
 
 	/** Counts and traces a rejected call. Logs it only at a low level, because an overload causes many. */
@@ -471,27 +414,6 @@ export class CallPipeline {
 	#signalIdle(): void {
 		if (this.#inFlight + this.#streams === 0) this.#idle?.();
 	}
-}
-
-/** Rejects an unknown consistency level, and a weak one for a command. */
-function levelError({ kind, address }: Operation, level: unknown): FlotillaError | undefined {
-	if (level === undefined) return undefined;
-	if (kind === 'query' ? isConsistency(level) : level === 'strong') return undefined;
-	const allowed = kind === 'query' ? "'strong', 'causal' or 'eventual'" : "'strong' for a command";
-	const message = `${address} did not run: its option 'consistency' is '${String(level)}', but must be ${allowed}.`;
-	return new FlotillaError('FLOTILLA_INPUT_INVALID', message, { details: { operation: address } });
-}
-
-/** A handler may pass on the key of a client, which must not reach the record of a key that the platform has made. */
-function reservedKeyError(
-	{ address }: Operation,
-	options: InvokeOptions | undefined,
-): FlotillaError | undefined {
-	const key = options?.origin === undefined ? options?.idempotencyKey : undefined;
-	if (typeof key !== 'string' || !key.startsWith(reservedKeyPrefix)) return undefined;
-	const message = `${address} did not run: idempotency keys that begin with 'flotilla:' are reserved.`;
-	const details = { operation: address };
-	return new FlotillaError('FLOTILLA_IDEMPOTENCY_KEY_INVALID', message, { details });
 }
 
 /** Checks the mesh's rules before each item, so that a stream ends when its caller loses permission. */
@@ -522,35 +444,6 @@ function forwardCancellation(
 
 function nothing(): void {}
 
-const bugs: ReadonlySet<string> = new Set<ErrorCode>([
-	'FLOTILLA_HANDLER_FAILED',
-	'FLOTILLA_OUTPUT_INVALID',
-	'FLOTILLA_NONDETERMINISTIC_RETRY',
-]);
-
-function logLevelOf(error: DeclaredError | FlotillaError): LogLevel {
-	if (isAdmissionRejection(error)) return 'debug';
-	if (isDeclaredError(error) || error.code === 'FLOTILLA_CANCELLED') return 'info';
-	return bugs.has(error.code) ? 'error' : 'warn';
-}
-
-/** The error for a command whose caller must not have any further effect. */
-function innerCommandRejection(
-	{ address }: Operation,
-	{ operation: caller, branch, command, cancellation }: CallContext,
-): FlotillaError | undefined {
-	if (branch !== undefined) {
-		const message = `${address} did not run: ${caller.address}, which calls it, takes part in a transaction of another service.`;
-		return new FlotillaError('FLOTILLA_ATOMIC_CALL', message);
-	}
-	// A cancelled caller passes its own reason on.
-	if (command?.failedWith !== undefined && cancellation.reason === undefined) {
-		const message = `${address} did not run: ${caller.address}, which calls it, has already failed.`;
-		return new FlotillaError('FLOTILLA_CALLER_FAILED', message);
-	}
-	return undefined;
-}
-
 /** Derives the idempotency key of a command that another command's handler calls. `undefined` if the call has an explicit key. */
 function innerCommandOf(
 	{ kind, address }: Operation,
@@ -571,231 +464,4 @@ function branchOf(
 ): Branch | undefined {
 	if (kind === 'query') return undefined;
 	return parent instanceof CallContext ? parent.command?.atomic?.branch : options?.remote?.branch;
-}
-
-/**
- * Objects that live as long as a call are instances of classes. If a burst makes most objects of one literal survive a collection,
- * V8 allocates them in the old generation from then on, where each keeps its finished call alive (pretenuring).
- */
-class OpenedCall {
-	readonly call: CallContext;
-	readonly activity: Activity;
-	/** Whether the result is returned in wire form. */
-	readonly wire: boolean;
-	readonly onReplay: (() => void) | undefined;
-	/** Unsubscribes from the parent's cancellation and the caller's signal. */
-	readonly release: (() => void) | undefined;
-
-	constructor(
-		call: CallContext,
-		activity: Activity,
-		options: InvokeOptions | undefined,
-		release: (() => void) | undefined,
-	) {
-		this.call = call;
-		this.activity = activity;
-		this.wire = options?.wire ?? false;
-		this.onReplay = options?.onReplay;
-		this.release = release;
-	}
-}
-
-/** A call between its start and its single result. */
-class PendingCall implements Expiring {
-	readonly deadlineMs: number;
-	slot = -1;
-	after: Expiring | undefined = undefined;
-	before: Expiring | undefined = undefined;
-	readonly #pipeline: CallPipeline;
-	readonly #target: Registered;
-	readonly #opened: OpenedCall;
-	readonly #startMs: number;
-	readonly #resolve: (value: unknown) => void;
-	readonly #reject: (error: unknown) => void;
-	#responded = false;
-	/** Whether it waits for admission, so that it has had no effect. */
-	#isQueued = false;
-	/** The error of an invalid input. It applies unless an earlier attempt, whose input was still valid, has a response. */
-	#invalidity: FlotillaError | undefined = undefined;
-
-	constructor(
-		pipeline: CallPipeline,
-		target: Registered,
-		opened: OpenedCall,
-		startMs: number,
-		resolve: (value: unknown) => void,
-		reject: (error: unknown) => void,
-	) {
-		this.#pipeline = pipeline;
-		this.#target = target;
-		this.#opened = opened;
-		this.#startMs = startMs;
-		this.#resolve = resolve;
-		this.#reject = reject;
-		this.deadlineMs = opened.call.deadlineMs;
-	}
-
-	begin(): void {
-		const { call, release } = this.#opened;
-		this.#pipeline.deadlines.add(this);
-		// Only a call that can be cancelled has a `release`.
-		if (release !== undefined) {
-			call.cancellation.subscribe((reason) => {
-				const awaitsHandler =
-					call.supervisor !== undefined && reason.code === 'FLOTILLA_DEADLINE_EXCEEDED';
-				if (!awaitsHandler) this.#fail(cancelledError(call, reason));
-			});
-		}
-		const { input } = this.#target.operation;
-		if (input === undefined) this.#admit(undefined);
-		else this.#check(input, call.input, (checked) => this.#afterInput(checked));
-	}
-
-	/** Validates a value. The call gets a response even if the validator throws or rejects. */
-	#check(schema: WireSchema, value: unknown, use: (checked: Checked) => void): void {
-		try {
-			const checked = checkWhole(schema, value);
-			if (checked instanceof Promise) {
-				checked.then(use).catch((error: unknown) => this.#onThrown(error));
-			} else use(checked);
-		} catch (error) {
-			this.#onThrown(error);
-		}
-	}
-
-	expire(why: 'deadline' | 'closing'): void {
-		const { call } = this.#opened;
-		const effect = this.#isQueued ? 'none' : effectWhileRunning(call);
-		const error =
-			why === 'deadline'
-				? deadlineError(call.operation, effect)
-				: drainTimeoutError(call.operation, effect, this.#pipeline.limits.drainMs);
-		this.#fail(error);
-		call.cancellation.cancel(error);
-	}
-
-	#afterInput(checked: Checked): void {
-		if (checked.issues === undefined) this.#admit(checked.value);
-		else {
-			const { operation, isRemote, isForwarding, hasRecord } = this.#target;
-			const { call } = this.#opened;
-			const error = invalid('FLOTILLA_INPUT_INVALID', operation, 'The input', checked.issues);
-			const mayKnow = hasRecord !== undefined || isRemote || isForwarding;
-			if (mayKnow && mayBeRetry(call) && !this.#target.isExternalApi) {
-				this.#invalidity = error;
-				call.onlyRecorded = true;
-				this.#admit(call.input);
-			} else this.#fail(error);
-		}
-	}
-
-	/** Comes after the validation, whose copy of the input the caller cannot change while the call waits. */
-	#admit(input: unknown): void {
-		const { call } = this.#opened;
-		const admitted = this.#target.isRemote ? undefined : this.#pipeline.admission?.admit(call);
-		if (admitted === undefined) {
-			this.#run(input);
-			return;
-		}
-		this.#isQueued = true;
-		admitted.then(
-			() => {
-				this.#isQueued = false;
-				this.#run(input);
-			},
-			(error: unknown) => this.#fail(error),
-		);
-	}
-
-	#run(input: unknown): void {
-		if (this.#responded) return;
-		const { call } = this.#opened;
-		try {
-			const own = call.supervisor === undefined ? this.#target.run : this.#target.runSupervised;
-			const invalidity = this.#invalidity;
-			const run = invalidity ? ifRecorded(own, this.#target.hasRecord, invalidity) : own;
-			const result = runInContext(call, run, input as never, call as never);
-			if (isThenable(result)) {
-				result.then(
-					(value) => this.#afterRun(value),
-					(error: unknown) => this.#onThrown(error),
-				);
-			} else this.#afterRun(result);
-		} catch (error) {
-			this.#onThrown(error);
-		}
-	}
-
-	#afterRun(result: unknown): void {
-		if (this.#responded) return;
-		const { output } = this.#target.operation;
-		const { command } = this.#opened.call;
-		if (command !== undefined && command.source !== 'handler') this.#afterReplay(output, result);
-		else if (output === undefined) this.#respond(undefined);
-		else if (command?.checkedOutput !== undefined)
-			this.#afterOutput(output, result, command.checkedOutput);
-		else this.#check(output, result, (checked) => this.#afterOutput(output, result, checked));
-	}
-
-	/**
-	 * Returns the result of the first attempt, although the contract may have changed since. For a caller in this process
-	 * the schema converts the result, if it can.
-	 */
-	#afterReplay(output: WireSchema | undefined, recorded: unknown): void {
-		if (this.#opened.wire) this.#respond(recorded);
-		else if (output === undefined) this.#respond(undefined);
-		else {
-			this.#check(output, recorded, (checked) =>
-				this.#respond(checked.issues === undefined ? checked.value : recorded),
-			);
-		}
-	}
-
-	#afterOutput(output: WireSchema, result: unknown, checked: Checked): void {
-		const { call, wire } = this.#opened;
-		if (checked.issues === undefined) {
-			// A recorded response must be the same as its replay.
-			const formOf = call.command?.checkedOutput === undefined ? wireForm : storedForm;
-			this.#respond(wire ? formOf(output, result, checked.value) : checked.value);
-			return;
-		}
-		const effect = effectSoFar(call, undefined);
-		const { issues } = checked;
-		this.#fail(invalid('FLOTILLA_OUTPUT_INVALID', call.operation, 'The output', issues, effect));
-	}
-
-	#onThrown(thrown: unknown): void {
-		const { call, wire } = this.#opened;
-		// A handler may crash after its deadline, too.
-		if (this.#responded) this.#pipeline.reportBug(call, failureOf(call, thrown));
-		else this.#fail(failureOf(call, thrown, wire));
-	}
-
-	#respond(value: unknown): void {
-		if (this.#responded) return;
-		this.#responded = true;
-		this.#pipeline.deadlines.remove(this);
-		this.#reportReplay();
-		this.#resolve(value);
-		this.#pipeline.finished(this.#opened, this.#startMs, undefined);
-	}
-
-	#fail(thrown: unknown): void {
-		if (this.#responded) return;
-		this.#responded = true;
-		this.#pipeline.deadlines.remove(this);
-		const error = explainKeyReuse(this.#opened.call, thrown);
-		if (isDeclaredError(error)) this.#reportReplay();
-		this.#reject(error);
-		this.#pipeline.finished(this.#opened, this.#startMs, error);
-	}
-
-	#reportReplay(): void {
-		const { call, onReplay } = this.#opened;
-		if (call.command?.source === 'record') onReplay?.();
-	}
-}
-
-function isThenable(value: unknown): value is PromiseLike<unknown> {
-	return typeof (value as PromiseLike<unknown> | null | undefined)?.then === 'function';
 }

@@ -8,7 +8,6 @@ import type { Host } from '../host/host.ts';
 import type { Limits } from '../limits.ts';
 import { bareMessage } from '../transport/error-body.ts';
 import type { CallContext } from './call-context.ts';
-import type { LocalOperation } from './call-pipeline.ts';
 import {
 	type ExternalApi,
 	type ExternalClient,
@@ -17,6 +16,7 @@ import {
 } from './external-api.ts';
 import { invalid } from './failure.ts';
 import { callLimits } from './limits.ts';
+import type { LocalOperation } from './local-operation.ts';
 import type { Logger } from './logger.ts';
 import { ExternalCaller } from './resilient-callers.ts';
 

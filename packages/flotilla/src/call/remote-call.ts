@@ -10,11 +10,11 @@ import { decodeError } from '../transport/error-body.ts';
 import { type FrameKind, frameKind, malformed, parseBody, textOf } from '../transport/frame.ts';
 import type { Encodable } from '../transport/frame-writer.ts';
 import type { AttemptOutcome, SentRequest } from './attempt.ts';
-import { untilResponse } from './attempts.ts';
 import type { CallContext } from './call-context.ts';
 import { callHandler, decodeDeclaredError, decodeReport, encodeRequest } from './call-request.ts';
 import type { Deadlines } from './deadlines.ts';
 import { RemoteItems } from './remote-items.ts';
+import { untilResponse } from './until-response.ts';
 
 export interface RemoteHandlerParts {
 	readonly host: Host;

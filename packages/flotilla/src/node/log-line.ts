@@ -1,7 +1,6 @@
-import { styleText } from 'node:util';
 import { ownStack } from './stack-frames.ts';
+import { paintError, printable, type Style } from './terminal-text.ts';
 
-type Style = Parameters<typeof styleText>[0];
 type LogFields = Readonly<Record<string, unknown>>;
 
 const styleOfLevel: Readonly<Record<string, Style>> = {
@@ -54,19 +53,6 @@ export function readableLine(record: LogFields): string {
 	const long = fields.filter(([, value]) => isLong(value)).map(([, value]) => String(value));
 	const line = [...head, ...(short.length === 0 ? [] : [paintError('dim', short.join(' '))])];
 	return [line.join(' '), ...long.map(below)].join('\n');
-}
-
-/** Escapes control characters, which could steer the terminal or reverse the text behind them. */
-export function printable(text: string): string {
-	return text.replaceAll(
-		/[\p{Cc}\p{Bidi_Control}]/gu,
-		(character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`,
-	);
-}
-
-/** Colours only where standard error is a terminal, and not with NO_COLOR. */
-export function paintError(style: Style, text: string): string {
-	return styleText(style, text, { stream: process.stderr });
 }
 
 /**

@@ -1,5 +1,6 @@
-import { paintError, readableLine } from './log-line.ts';
+import { readableLine } from './log-line.ts';
 import { isExternalFrame, shortFrame } from './stack-frames.ts';
+import { paintError } from './terminal-text.ts';
 
 /** Longer lines are cut. */
 const LINE_LENGTH_MAX = 1_000_000;

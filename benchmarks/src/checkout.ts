@@ -65,7 +65,6 @@ export const bench: Bench = {
 	name: 'checkout',
 	url: import.meta.url,
 	// The table on top of the page is made from these rows.
-	showsMetrics: true,
 	about: [
 		"The shop's checkout as a whole, from outside: a customer with a token orders two goods under a unique idempotency key and waits for the response, which must be the confirmed order. On the way: the gateway checks the token, orders asks products for prices and records the order, products reserves the stock, payments books twice, orders confirms. That makes four services, four databases, four business transactions and three events between services. The same shop, with the same routes and rules, is written on Flotilla (`examples/plain-shop`), NestJS and Moleculer (`benchmarks/src/peers`). All three are model-written.",
 		'After each round the cash of the ledger must be that of exactly the orders that were acknowledged. In the end the reserved pieces must be those of these orders; a repeated key must give the same order and charge nothing; another order under a used key, an order without a token and an empty order must fail; one that is too expensive must be declined and one that is out of stock rejected; and a cancelled one must be paid back and released.',

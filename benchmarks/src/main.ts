@@ -1,5 +1,6 @@
 // `npm run bench -- NAME [--json] [--alone] [--brief] [--ratio TEXT] [--smoke | --write]`; NAME is a bench or `all`.
-import { readFileSync, writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { basename } from 'node:path';
 import { parseArgs } from 'node:util';
 import { bench as append } from './append.ts';
 import { bench as balancing } from './balancing.ts';
@@ -9,8 +10,9 @@ import { bench as gateway } from './gateway.ts';
 import { bench as graphql } from './graphql.ts';
 import { bench as grpc } from './grpc.ts';
 import { type Bench, withBudgetsOnly, withoutPeers, withSubjectsOf } from './harness/bench.ts';
-import { chartOfPage, documentText, resultsPathOf, resultsText } from './harness/document.ts';
+import { resultsPathOf, resultsText } from './harness/document.ts';
 import { withCheckoutNumbers } from './harness/headline.ts';
+import { withOverview } from './harness/overview.ts';
 import { fullPlan, smokePlan } from './harness/plan.ts';
 import { type BenchResult, runBench } from './harness/run-bench.ts';
 import { metricsTable, observationsTable, plainText, ratiosTable } from './harness/table.ts';
@@ -54,7 +56,7 @@ const benches: readonly Bench[] = [
 	simulator,
 ];
 
-const DOCUMENT = 'docs/reference/benchmarks.md';
+const DOCUMENT = 'docs/evidence/benchmarks.md';
 
 const usage = `npm run bench -- NAME [--json] [--alone] [--brief] [--ratio TEXT] [--smoke | --write]
 
@@ -66,7 +68,7 @@ NAME      ${benches.map(({ name }) => name).join(', ')}, or all
 --ratio   runs only the subjects of the ratios whose names contain TEXT; may be repeated. For a cold
           start it skips the long warm-up, so the other columns mean nothing
 --smoke   a short run that shows that everything works; its numbers mean nothing
---write   replaces the chapter in ${DOCUMENT} and its file in benchmarks/results,
+--write   replaces its file in benchmarks/results and its ratios in ${DOCUMENT},
           and for checkout the table of the README
 
 With FLOTILLA_ENGINES=auto, it first installs the servers and packages of other systems that are missing.`;
@@ -101,9 +103,9 @@ function parse(): Asked | 'help' {
 	const chosen = benches.filter((bench) => name === 'all' || bench.name === name);
 	if (chosen.length === 0) throw new Error(`There is no bench '${name}'.`);
 	if (values.smoke && values.write) throw new Error('A smoke run has no results to write.');
-	if (values.alone && values.write) throw new Error('A chapter needs the other systems.');
+	if (values.alone && values.write) throw new Error('Written results need the other systems.');
 	const { ratio } = values;
-	if (ratio !== undefined && values.write) throw new Error('A chapter needs all its ratios.');
+	if (ratio !== undefined && values.write) throw new Error('Written results need all ratios.');
 	const narrowed = ratio === undefined ? chosen : chosen.map((bench) => withRatio(ratio, bench));
 	const needed = values.brief ? narrowed.map(withBudgetsOnly) : narrowed;
 	return { ...values, chosen: values.alone ? needed.map(withoutPeers) : needed };
@@ -162,17 +164,21 @@ async function main({ chosen, json, brief, smoke, write }: Asked): Promise<void>
 		const result = await runBench(bench, { ...plan, isBrief: brief });
 		showVerified(result);
 		show(result, json);
-		if (write) writeChapter(result);
+		if (write) writeResults(result);
 	}
 }
 
-function writeChapter(result: BenchResult): void {
-	const names = benches.map(({ name }) => name);
-	const page = rewrite(DOCUMENT, (text) => documentText(result, text, names));
-	rewrite(resultsPathOf(result.bench), () => resultsText(result));
-	rewrite('docs/pictures/benchmarks.svg', () => chartOfPage(page));
+function writeResults(result: BenchResult): void {
+	const written = rewrite(resultsPathOf(result.bench), () => resultsText(result));
+	const directory = new URL('../results/', import.meta.url);
+	const results = readdirSync(directory)
+		.toSorted()
+		.map(
+			(file) => [basename(file, '.md'), readFileSync(new URL(file, directory), 'utf8')] as const,
+		);
+	rewrite(DOCUMENT, (page) => withOverview(page, new Map(results)));
 	if (result.bench.name === checkout.name) {
-		rewrite('README.md', (text) => withCheckoutNumbers(text, page));
+		rewrite('README.md', (readme) => withCheckoutNumbers(readme, written));
 	}
 }
 

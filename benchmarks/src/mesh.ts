@@ -17,7 +17,7 @@ export const bench: Bench = {
 	name: 'mesh',
 	url: import.meta.url,
 	about: [
-		'The call of [remote-call](#remote-call) with a string of 100 B, without a principal. In the mesh it is encrypted, and the callee checks the certificate and a policy of 1,000 rules. grpc-js has certificates of the same authority on both sides, and no policy. The processor time is that of both processes, with the control plane.',
+		'The call of [remote-call](remote-call.md) with a string of 100 B, without a principal. In the mesh it is encrypted, and the callee checks the certificate and a policy of 1,000 rules. grpc-js has certificates of the same authority on both sides, and no policy. The processor time is that of both processes, with the control plane.',
 	],
 	unit: 'calls/s',
 	concurrencies,

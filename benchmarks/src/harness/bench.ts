@@ -26,8 +26,6 @@ export interface Bench {
 	readonly isSequential?: boolean;
 	/** Overrides parts of `fullPlan`. */
 	readonly plan?: Partial<Plan>;
-	/** Whether its chapter repeats the table of its file of results. */
-	readonly showsMetrics?: boolean;
 	/** The unit of latencies in the table. Default: `us`. */
 	readonly latencyUnit?: 'us' | 'ms';
 	/** Engines of scripts/engines.mjs that it measures if they are installed. */

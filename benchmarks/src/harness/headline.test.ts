@@ -6,14 +6,14 @@ import { withCheckoutNumbers } from './headline.ts';
 const read = (path: string): string =>
 	readFileSync(new URL(`../../../${path}`, import.meta.url), 'utf8');
 const readme = read('README.md');
-const page = read('docs/reference/benchmarks.md');
+const results = read('benchmarks/results/checkout.md');
 
 test('the README has the numbers of the last published run', () => {
-	assert.equal(withCheckoutNumbers(readme, page), readme);
+	assert.equal(withCheckoutNumbers(readme, results), readme);
 });
 
 test('the numbers of an earlier run are replaced', () => {
 	const earlier = readme.replace(/^\| NestJS \|.*$/m, '| NestJS | 1 | 2 | 3 |');
 	assert.notEqual(earlier, readme);
-	assert.equal(withCheckoutNumbers(earlier, page), readme);
+	assert.equal(withCheckoutNumbers(earlier, results), readme);
 });

@@ -10,9 +10,9 @@ const TABLE = /^\| +\| orders per second \|.*(?:\n\|.*)*/m;
 /**
  * Makes a table of the plain shops on PostgreSQL: their speed, and beside it what they lose in crashes.
  *
- * @param text Has the chapter `checkout`. Without its rows there is no table.
+ * @param text The results of `checkout`. Without their rows there is no table.
  */
-export function headlineOf(text: string): string | undefined {
+function headlineOf(text: string): string | undefined {
 	const all = text.split('\n').map((line) => line.split('|').map((cell) => cell.trim()));
 	const rows = SUBJECTS.flatMap((subject) => {
 		const rowOf = (third: string) =>
@@ -37,12 +37,12 @@ export function headlineOf(text: string): string | undefined {
 }
 
 /**
- * Returns the README with the numbers of docs/reference/benchmarks.md in its table.
+ * Returns the README with the numbers of benchmarks/results/checkout.md in its table.
  *
  * @throws {Error} One of them lacks its table.
  */
-export function withCheckoutNumbers(readme: string, page: string): string {
-	const table = headlineOf(page);
+export function withCheckoutNumbers(readme: string, results: string): string {
+	const table = headlineOf(results);
 	if (table === undefined || !TABLE.test(readme))
 		throw new Error('A table of checkout is missing.');
 	return readme.replace(TABLE, table);

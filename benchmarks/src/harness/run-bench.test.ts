@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Bench, withBudgetsOnly } from './bench.ts';
-import { documentText, resultsText } from './document.ts';
+import { resultsText } from './document.ts';
 import { smokePlan as oneRound } from './plan.ts';
 import { runBench } from './run-bench.ts';
 import type { BenchSubject } from './subject.ts';
@@ -47,28 +47,7 @@ test('honest subjects get a row each, and the document names who is faster', asy
 	const result = await runBench(benchOf({ honest, slower }), smokePlan);
 	const rows = result.measured.map(({ row }) => `${row.subject} ${row.concurrency}`);
 	assert.deepEqual(rows, ['honest 1', 'slower 1', 'honest 3', 'slower 3']);
-	assert.match(documentText(result), /^- 3 callers: honest \(only one\) [\d.]+x$/m);
-});
-
-test('a new result replaces its chapter and keeps those of the other benchmarks', async () => {
-	const result = await runBench(benchOf({ slower }), smokePlan);
-	const page =
-		'# Old\n\n## increment\n\nstale\n\n## gone\n\nstale\n\n## other\n\n### Part\n\nkept\n';
-	const text = documentText(result, page, ['other', 'unmeasured', 'increment']);
-	assert.match(text, /\n\n## other\n\n### Part\n\nkept\n\n## increment\n/);
-	assert.doesNotMatch(text, /stale|unmeasured|# Old/);
-});
-
-test('the page begins with the ratio of each chapter that is furthest below its budget', async () => {
-	const result = await runBench(benchOf({ slower }), smokePlan);
-	const rows = [
-		'| won | 3x | 2x | met |',
-		'| slow | 0.9x | 1x | missed |',
-		'| far | 5x | 20x | missed |',
-	];
-	const page = `# Old\n\n## other\n\n${rows.join('\n')}\n| no budget | 0.1x |  |  |\n`;
-	const text = documentText(result, page, ['other', 'increment']);
-	assert.match(text, /^\| \[other\]\(#other\) \| 1 of 3 \| far \| 5x \| 20x \|$/m);
+	assert.match(resultsText(result), /^- 3 callers: honest \(only one\) [\d.]+x$/m);
 });
 
 test('a factor is printed with an x, and a rate without', async () => {
@@ -77,7 +56,7 @@ test('a factor is printed with an x, and a rate without', async () => {
 		{ ...ratio, name: 'factor' },
 		{ ...ratio, name: 'rate', isRate: true },
 	];
-	const text = documentText(await runBench({ ...benchOf({ slower }), ratios }, smokePlan));
+	const text = resultsText(await runBench({ ...benchOf({ slower }), ratios }, smokePlan));
 	assert.match(text, /^\| factor \| [\d.]+x \|/m);
 	assert.match(text, /^\| rate \| [\d,]+ \|/m);
 });
@@ -103,7 +82,7 @@ test('a subject that cannot take part is listed with the reason, without its rat
 		result.measured.find((one) => one.id === id && one.row.concurrency === 1)?.row.cpuUsPerOp ?? 0;
 	const measured = result.comparison.ratios.CPU ?? 0;
 	assert.ok(Math.abs(measured - cpuOf('slower') / cpuOf('honest')) <= 0.005);
-	const text = documentText(result);
+	const text = resultsText(result);
 	assert.match(text, /^- elsewhere \(only one\): it is not installed$/m);
 	assert.match(text, /^\| against what is missing \| {2}\| {2}\| not measured \|$/m);
 });
@@ -131,7 +110,7 @@ test('only subjects of one group are compared', async () => {
 		group: subject.id === 'apart' ? 'B' : 'A',
 	}));
 	const result = await runBench({ ...bench, subjects, own: ['slower', 'apart'] }, smokePlan);
-	const text = documentText(result);
+	const text = resultsText(result);
 	assert.match(text, /^- A, 1 caller: honest \(only one\) [\d.]+x$/m);
 	assert.match(text, /^- B, 3 callers: nobody$/m);
 	assert.match(text, /^- B, CPU per operation: nobody$/m);
@@ -147,8 +126,6 @@ test('what it takes to have a subject stands in its row and in the table', async
 	assert.deepEqual([processes, linesOfCode, coldStartMs], [3, 1234, 56.7]);
 	const row = /\| 3 \| 1,234 \| 57 \|$/m;
 	assert.match(resultsText(result), row);
-	assert.match(documentText({ ...result, bench: { ...result.bench, showsMetrics: true } }), row);
-	assert.match(documentText(result), /\(\.\.\/\.\.\/benchmarks\/results\/increment\.md\)/);
 });
 
 test('observations of subjects get a separate table, with their names', async () => {
@@ -159,10 +136,10 @@ test('observations of subjects get a separate table, with their names', async ()
 	});
 	const observed = { title: 'After all', about: ['They looked.'] };
 	const result = await runBench({ ...bench, own: ['blind'], observed }, smokePlan);
-	const text = documentText(result);
+	const text = resultsText(result);
 	assert.match(
 		text,
-		/^### After all\n\nThey looked\.\n\n\| subject \| variant \| kills \| left \|$/m,
+		/^## After all\n\nThey looked\.\n\n\| subject \| variant \| kills \| left \|$/m,
 	);
 	assert.match(text, /^\| seeing \| only one \| 1,500 \| 0 \|$/m);
 	assert.equal(result.observations.length, 1);

@@ -5,9 +5,8 @@ import { test } from 'node:test';
 const root = new URL('..', import.meta.url);
 const TEST_PATH = /^`(.+\.(?:test|sim)\.ts|packages\/conformance\/.+\.ts)`$/;
 
-test('each promise of SECURITY.md names tests that exist, by their full paths', () => {
-	const sections = readFileSync(new URL('SECURITY.md', root), 'utf8').split('\n## ');
-	const threats = sections.find((section) => section.startsWith('Threats and defences')) ?? '';
+test('each promise of tests/THREATS.md names tests that exist, by their full paths', () => {
+	const threats = readFileSync(new URL('tests/THREATS.md', root), 'utf8');
 	const promises = threats.split('\n').filter((line) => /^\| (?!threat \|)/.test(line));
 	assert.notEqual(promises.length, 0);
 	const missing = promises

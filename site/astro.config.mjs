@@ -28,8 +28,8 @@ export default defineConfig({
 				checkLinks({ errorOnLocalLinks: false }),
 				llmsTxt({
 					rawContent: true,
-					promote: ['index', 'overview', 'tutorial/**'],
-					exclude: ['reference/api/**', 'reference/{benchmarks,bug-bank}', 'project/**'],
+					promote: ['index', 'overview', 'start/**', 'build/**'],
+					exclude: ['reference/api/**', 'benchmarks/**', 'project/**'],
 				}),
 			],
 		}),

@@ -27,7 +27,7 @@ export function fencesOf(page: string, markdown: string): Fence[] {
 }
 
 export interface Example {
-	/** Relative to the directory of all examples: `docs-tutorial/L12.ts`. */
+	/** Relative to the directory of all examples: `docs-build-jobs/L12.ts`. */
 	readonly path: string;
 	/** Its lines have the numbers that they have in the page, so that errors name the right one. */
 	readonly text: string;

@@ -1,5 +1,3 @@
-import { globSync, readFileSync } from 'node:fs';
-import { dirname } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { gatewayLimitTable } from '@flotilla/gateway';
 import { errorTable } from 'flotilla';
@@ -40,23 +38,10 @@ function rangesOf(limits: LimitTable): string {
 	);
 }
 
-/** A section for the `limits.ts` of each directory below `directory`, so that a new one cannot be left out. */
-async function fixedLimitsIn(directory = ''): Promise<string> {
-	const sections = globSync('*/**/limits.ts', { cwd: `${root}/${directory}` })
-		.sort()
-		.map(async (file) => {
-			const path = `${directory}/${file}`;
-			const [, name] = /export const (\w+)/.exec(readFileSync(`${root}/${path}`, 'utf8')) ?? [];
-			return `### \`${dirname(file)}\`\n\n${await fixedLimits(path, name)}`;
-		});
-	return (await Promise.all(sections)).join('\n\n');
-}
-
 /** Makes the text between two markers, by the first word of the marker. */
 export const TABLES: Readonly<Record<string, (...words: string[]) => string | Promise<string>>> = {
 	limits: fixedLimits,
 	'limit-table': (name) => rangesOf(name === 'gateway' ? gatewayLimitTable : limitTable),
-	'fixed-limits': fixedLimitsIn,
 	faults: (family) =>
 		table(
 			'fault | what happens',

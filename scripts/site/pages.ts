@@ -3,7 +3,12 @@ import { fileUrlOf } from '../release/repository-url.ts';
 import { forSearch } from './search.ts';
 
 /** The Markdown files that the site shows, as globs. */
-export const SOURCES: readonly string[] = ['*.md', 'docs/**/*.md', 'examples/*/README.md'];
+export const SOURCES: readonly string[] = [
+	'*.md',
+	'docs/**/*.md',
+	'examples/*/README.md',
+	'benchmarks/results/*.md',
+];
 
 export const PICTURES = 'docs/pictures';
 

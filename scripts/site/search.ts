@@ -2,8 +2,9 @@
 
 /** The weight of a word on an ordinary page is 1, and it counts quadratically. */
 const weights: readonly (readonly [RegExp, number])[] = [
-	[/^docs\/(?:tutorial|how-to)\//, 1.5],
-	[/^docs\/(?:reference\/api|decisions)\/|^CHANGELOG\.md$/, 0.2],
+	[/^docs\/(?:build|test|operate)\//, 1.5],
+	[/^docs\/optional\//, 1.2],
+	[/^docs\/(?:reference\/api|decisions)\/|^benchmarks\/|^CHANGELOG\.md$/, 0.2],
 ];
 
 const ERROR_HEADING = /^## FLOTILLA_(\w+)$/gm;

@@ -8,26 +8,21 @@ export interface Group {
 	readonly items: readonly string[];
 }
 
-const TOPIC = /^\| \*\*(?<label>.+?)\*\* \|.*$/gm;
+/** Start and Build, which a new reader needs first. */
+const OPEN_GROUPS = 2;
 
 /**
- * Makes the navigation from docs/README.md, so that there is only one: a group for the links before its table of topics,
- * one for each topic, and one for the links after it. A page stays in the first group that has it.
+ * Makes the navigation from docs/README.md, so that there is only one: a group for each of its sections, with the pages
+ * that the section links to. The first group begins with the table of contents itself.
  */
-export function sidebarOf(overview: Page): Group[] {
-	const { text } = overview;
-	const topics = [...text.matchAll(TOPIC)];
-	const last = topics.at(-1);
-	const parts = [
-		{ label: 'Start', text: `[](README.md)${text.slice(0, topics[0]?.index)}` },
-		...topics.map(({ 0: row, groups }) => ({ label: groups?.label ?? '', text: row })),
-		{ label: 'The project', text: text.slice(last && last.index + last[0].length) },
-	];
-	const listed = new Set<string>();
-	return parts.map((part, index) => {
-		const slugs = linksOf({ ...overview, text: part.text }).map(({ path }) => slugOf(path));
-		const items = [...new Set(slugs).difference(listed)];
-		for (const slug of items) listed.add(slug);
-		return { label: part.label, collapsed: index > 0, items };
+export function sidebarOf(contents: Page): Group[] {
+	const [, ...sections] = contents.text.split(/^## /m);
+	return sections.map((text, index) => {
+		const paths = linksOf({ ...contents, text }).map(({ path }) => path);
+		return {
+			label: text.slice(0, text.indexOf('\n')),
+			collapsed: index >= OPEN_GROUPS,
+			items: (index === 0 ? [contents.path, ...paths] : paths).map(slugOf),
+		};
 	});
 }

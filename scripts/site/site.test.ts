@@ -14,7 +14,7 @@ const site: Site = {
 };
 
 const page = {
-	path: 'docs/explanation/a.md',
+	path: 'docs/start/a.md',
 	text: [
 		'# Use `tx`',
 		'[home](../../README.md) [security](../../SECURITY.md#secrets) [API](../reference/api/README.md)',
@@ -28,7 +28,7 @@ const page = {
 test('links lead to the site or the repository, and code stays as it is', () => {
 	assert.deepEqual(forStarlight(page, site).split('\n'), [
 		'---',
-		'{"title":"Use tx","editUrl":"https://example.com/team/flotilla/edit/main/docs/explanation/a.md"}',
+		'{"title":"Use tx","editUrl":"https://example.com/team/flotilla/edit/main/docs/start/a.md"}',
 		'---',
 		'[home](/flotilla/) [security](/flotilla/project/security/#secrets) [API](/flotilla/reference/api/)',
 		'[here](#here) ![map](/flotilla/pictures/map.png) [`a.ts`](https://example.com/team/flotilla/blob/main/tests/a.ts)',
@@ -45,7 +45,7 @@ test('without a repository, a link to a source file is plain text', () => {
 test('the search weighs a guide above other pages, and the changelog and the API listings below', () => {
 	const weightOf = (path: string) =>
 		Number(/weight="([\d.]+)"/.exec(forSearch(path, 'Text'))?.[1] ?? 1);
-	assert.ok(weightOf('docs/how-to/deploy.md') > weightOf('docs/reference/running.md'));
+	assert.ok(weightOf('docs/operate/deploy.md') > weightOf('docs/reference/running.md'));
 	for (const path of ['CHANGELOG.md', 'docs/reference/api/flotilla.md'])
 		assert.ok(weightOf(path) < weightOf('docs/reference/running.md'), path);
 });
@@ -57,13 +57,15 @@ test('the search finds an error code from each of its words on', () => {
 	);
 });
 
-test('the navigation has every tutorial, guide, explanation and reference page once', () => {
+test('the navigation has every page of the manual once', () => {
 	const root = fileURLToPath(new URL('../..', import.meta.url));
 	const path = 'docs/README.md';
 	const groups = sidebarOf({ path, text: readFileSync(join(root, path), 'utf8') });
 	const slugs = groups.flatMap(({ items }) => items);
 	assert.equal(new Set(slugs).size, slugs.length);
-	const pages = globSync('docs/{tutorial,how-to,explanation,reference}/*.md', { cwd: root });
+	const pages = globSync('docs/{start,build,test,operate,optional,reference,evidence}/*.md', {
+		cwd: root,
+	});
 	assert.deepEqual(
 		pages.filter((one) => !slugs.includes(slugOf(one))),
 		[],

@@ -1,4 +1,4 @@
-// `npm run soak -- blind`: plants each bug of this directory, and prints the table of docs/reference/bug-bank.md.
+// `npm run soak -- blind`: plants each bug of this directory, and prints the table of results.md.
 // It fails if an app without a bug is not clean, or if fewer bugs of a set of 20 are found than REQUIRED.
 // Arguments select bugs or apps by name. --print shows the findings. --quick neither shrinks them nor runs the correct apps.
 import { parseArgs } from 'node:util';

@@ -59,7 +59,7 @@ test("the browser's loop outlasts an expired token and a proxy's error page, and
 	t.mock.method(globalThis, 'fetch', async (...request: Parameters<typeof fetch>) =>
 		token === 'unavailable' ? new Response('Bad Gateway', { status: 502 }) : realFetch(...request),
 	);
-	const { follow } = await importFence<Page>('how-to/call-from-a-browser', 'page.ts');
+	const { follow } = await importFence<Page>('build/browser', 'page.ts');
 
 	const shown: string[] = [];
 	const leaving = new AbortController();

@@ -8,7 +8,7 @@ import { emptyDirectory, root } from '../packaging/consumer.ts';
 import { fencesOf } from './fences.ts';
 import { Follower } from './tutorial.ts';
 
-const page = new URL('docs/tutorial/first-app.md', root);
+const page = new URL('docs/start/first-app.md', root);
 const steps = fencesOf(page);
 
 test('the commands of the tutorial print what it shows', async () => {

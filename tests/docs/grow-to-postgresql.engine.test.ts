@@ -6,7 +6,7 @@ import { environmentOf } from '../packaging/commands.ts';
 import { fencesOf } from './fences.ts';
 import { Follower } from './tutorial.ts';
 
-const page = new URL('../../docs/tutorial/grow-to-postgresql.md', import.meta.url);
+const page = new URL('../../docs/start/grow-to-postgresql.md', import.meta.url);
 const aMinuteAgo = '--import=data:text/javascript,Date.now=(now=>()=>now()-60000)(Date.now)';
 
 test('orders, sleeping sagas and delayed jobs follow the tutorial to PostgreSQL', {

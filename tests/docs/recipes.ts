@@ -40,7 +40,7 @@ async function race(work: (caller: number) => Promise<unknown>): Promise<Record<
 export const recipes: readonly Recipe[] = [
 	{
 		claim: 'concurrent sagas hold different seats, and the declined ones release theirs',
-		page: 'explanation/sagas',
+		page: 'build/sagas',
 		file: 'trips.ts',
 		services: ['trips', 'seats', 'purses'],
 		async check(call) {
@@ -55,7 +55,7 @@ export const recipes: readonly Recipe[] = [
 	},
 	{
 		claim: 'a note can be written again',
-		page: 'how-to/secure-a-gateway',
+		page: 'build/authentication',
 		file: 'notes.ts',
 		services: ['notes'],
 		async check(call) {
@@ -65,7 +65,7 @@ export const recipes: readonly Recipe[] = [
 	},
 	{
 		claim: 'each voucher is redeemed once, and the positions have no gaps',
-		page: 'how-to/adopt-one-service',
+		page: 'build/adopt',
 		file: 'vouchers.ts',
 		services: ['vouchers'],
 		async check(call) {
@@ -80,7 +80,7 @@ export const recipes: readonly Recipe[] = [
 	},
 	{
 		claim: 'a row that the export would skip is rejected',
-		page: 'how-to/files-and-csv',
+		page: 'build/files',
 		file: 'sales.ts',
 		services: ['sales'],
 		async check(call) {
@@ -90,7 +90,7 @@ export const recipes: readonly Recipe[] = [
 	},
 	{
 		claim: 'a missing price fails the import instead of becoming 0',
-		page: 'how-to/files-and-csv',
+		page: 'build/files',
 		file: 'prices.ts',
 		services: ['prices'],
 		async check(call) {
@@ -107,7 +107,7 @@ export const recipes: readonly Recipe[] = [
 	},
 	{
 		claim: 'an id is published once, and the cursor reaches every article',
-		page: 'how-to/page-a-list',
+		page: 'build/lists',
 		file: 'news.ts',
 		services: ['news'],
 		async check(call) {
@@ -130,7 +130,7 @@ export const recipes: readonly Recipe[] = [
 	},
 	{
 		claim: 'the same subject from another issuer is another owner',
-		page: 'how-to/secure-a-gateway',
+		page: 'build/authentication',
 		file: 'notes.ts',
 		services: ['notes'],
 		async check(call) {
@@ -146,7 +146,7 @@ export const recipes: readonly Recipe[] = [
 	},
 	{
 		claim: 'a title can be published again',
-		page: 'how-to/stay-available',
+		page: 'optional/crdts',
 		file: 'blog.ts',
 		services: ['blog'],
 		hasCrdts: true,

@@ -1,4 +1,4 @@
-// The table in docs/explanation/sagas.md of changes to sagas in flight.
+// The table in docs/build/sagas.md of changes to sagas in flight.
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';

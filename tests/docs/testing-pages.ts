@@ -1,4 +1,4 @@
-import { mkdirSync, mkdtempDisposableSync, writeFileSync } from 'node:fs';
+import { appendFileSync, mkdirSync, mkdtempDisposableSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { fencesOf, fileOf } from './fences.ts';
@@ -6,13 +6,14 @@ import { fencesOf, fileOf } from './fences.ts';
 // Inside the checkout, so that its packages are found.
 const parent = fileURLToPath(new URL('../../.flotilla/recipes', import.meta.url));
 
-/** Imports the fence `file=NAME` of a page in `docs`. The documents' own test checks its types. */
+/** Imports the fence `file=NAME` of a page in `docs`, with those that continue it. The documents' own test checks its types. */
 export async function importFence<T>(page: string, file: string): Promise<T> {
 	mkdirSync(parent, { recursive: true });
 	using directory = mkdtempDisposableSync(join(parent, 'page-'));
+	let name: string | undefined;
 	for (const fence of fencesOf(new URL(`../../docs/${page}.md`, import.meta.url))) {
-		const name = fileOf(fence);
-		if (name !== undefined) writeFileSync(join(directory.path, name), fence.code);
+		if (!fence.words.includes('continues')) name = fileOf(fence);
+		if (name !== undefined) appendFileSync(join(directory.path, name), fence.code);
 	}
 	return await import(pathToFileURL(join(directory.path, file)).href);
 }

@@ -184,7 +184,7 @@ function page(): string {
 	const heads = ranges.map((seeds) => `${seeds[0]} to ${seeds.at(-1)}`);
 	return `# Results of the bug bank
 
-[The bug bank](../../docs/reference/bug-bank.md) explains the method. The numbers are the runs until the bug was found, in each range of seeds.${isWhole ? ` The unmodified code: ${clean.findings} findings in ${clean.runs} runs.` : ''}
+[The bug bank](../../docs/evidence/bug-bank.md) explains the method. The numbers are the runs until the bug was found, in each range of seeds.${isWhole ? ` The unmodified code: ${clean.findings} findings in ${clean.runs} runs.` : ''}
 
 Made by \`npm run mutants -- ${process.argv.slice(2).join(' ')}\` from \`tests/mutants/bank.ts\`; \`npm run test:all -- --full\` runs the first range.
 

@@ -1,4 +1,4 @@
-// The whole platform at once: the shop under load while drills run. docs/explanation/fleet.md has the rules.
+// The whole platform at once: the shop under load while drills run. README.md has the rules.
 import assert from 'node:assert/strict';
 import { randomInt } from 'node:crypto';
 import { mkdtempSync, rmSync } from 'node:fs';

@@ -1,6 +1,6 @@
 """Recommends products that customers order together: a service of the shop in Python.
 
-docs/how-to/serve-in-another-language.md explains it. Run it in the root of the repository, beside `flotilla up`.
+docs/optional/other-languages.md explains it. Run it in the root of the repository, beside `flotilla up`.
 """
 
 import argparse

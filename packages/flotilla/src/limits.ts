@@ -47,7 +47,7 @@ export const limitTable = {
 		max: Infinity as number,
 		unit: 'ms',
 		description:
-			'How long a new request may wait for a saturated CPU or a congested database; then it fails with `FLOTILLA_OVERLOADED`. In a burst it may wait three times as long, and never for more than half of its timeout. `Infinity` turns admission control off.',
+			'How long a new request may wait for a saturated CPU or database before it fails with `FLOTILLA_OVERLOADED`. A burst may wait three times as long, within half of its timeout. `Infinity` turns admission control off.',
 	},
 	callsInFlight: {
 		min: 2,
@@ -109,7 +109,7 @@ export const limitTable = {
 		max: 3_600_000,
 		unit: 'ms',
 		description:
-			'Time for which an instance may send nothing, not even the response to a ping, while calls wait for it. They are then also sent to another instance, and new ones avoid it. Keep it above the round trip, and above the longest time for which a handler blocks its process.',
+			'How long an instance may stay silent, even after a ping, before its waiting calls also go to another instance. Keep it above the round trip, and above the longest time that a handler blocks its process.',
 	},
 	peerTimeoutMs: {
 		min: 15_000,

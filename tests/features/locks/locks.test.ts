@@ -13,7 +13,7 @@ import { run } from 'flotilla/run';
 import { startInstance } from './testing-instance.ts';
 import { retry } from './testing-servers.ts';
 
-/** As docs/reference/limits.md states them. */
+/** As docs/optional/locks.md states them. */
 const lockLimits = { waiters: 1_000, locksPerInstance: 10_000, locksPerCall: 100 };
 
 const patient = { ttlMs: 3_600_000, waitMs: 100_000 };

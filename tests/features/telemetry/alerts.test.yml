@@ -17,7 +17,7 @@ tests:
           - exp_labels: { severity: critical, job: shop, instance: a }
             exp_annotations:
               summary: The process a does not respond.
-              runbook: docs/how-to/recover-from-incidents.md#alerts
+              runbook: docs/operate/incidents.md#alerts
       - { alertname: FlotillaProcessDown, eval_time: 55m }
 
   - interval: 1m
@@ -34,7 +34,7 @@ tests:
           - exp_labels: { severity: critical, job: shop }
             exp_annotations:
               summary: Over 5 % of the requests fail.
-              runbook: docs/how-to/recover-from-incidents.md#alerts
+              runbook: docs/operate/incidents.md#alerts
       - { alertname: FlotillaServerErrors, eval_time: 55m }
 
   - interval: 1m
@@ -49,7 +49,7 @@ tests:
           - exp_labels: { severity: warning, job: shop, resource: the processor }
             exp_annotations:
               summary: Requests are rejected while they wait for the processor.
-              runbook: docs/how-to/recover-from-incidents.md#alerts
+              runbook: docs/operate/incidents.md#alerts
       - { alertname: FlotillaLoadShed, eval_time: 55m }
 
   - interval: 1m
@@ -64,7 +64,7 @@ tests:
           - exp_labels: { severity: critical, job: shop, instance: a }
             exp_annotations:
               summary: The member at a has no leader.
-              runbook: docs/how-to/recover-from-incidents.md#alerts
+              runbook: docs/operate/incidents.md#alerts
       - { alertname: FlotillaNoLeader, eval_time: 55m }
 
   - interval: 1m
@@ -79,7 +79,7 @@ tests:
           - exp_labels: { severity: warning, job: shop, member: c }
             exp_annotations:
               summary: The member c does not respond to another one.
-              runbook: docs/how-to/recover-from-incidents.md#alerts
+              runbook: docs/operate/incidents.md#alerts
       - { alertname: FlotillaMemberUnreachable, eval_time: 55m }
 
   - interval: 1m
@@ -94,7 +94,7 @@ tests:
           - exp_labels: { severity: warning, job: shop, member: c }
             exp_annotations:
               summary: The member c is over 1,000 entries behind.
-              runbook: docs/how-to/recover-from-incidents.md#alerts
+              runbook: docs/operate/incidents.md#alerts
       - { alertname: FlotillaReplicationLag, eval_time: 55m }
 
   - interval: 1m
@@ -109,7 +109,7 @@ tests:
           - exp_labels: { severity: critical, job: shop, rpc_service: ledger }
             exp_annotations:
               summary: A transaction in doubt holds locks of ledger.
-              runbook: docs/how-to/recover-from-incidents.md#alerts
+              runbook: docs/operate/incidents.md#alerts
       - { alertname: FlotillaTransactionInDoubt, eval_time: 55m }
 
   - interval: 1m
@@ -124,7 +124,7 @@ tests:
           - exp_labels: { severity: warning, job: shop, service: orders, kind: connector }
             exp_annotations:
               summary: Work of the kind connector in orders has failed its last attempt.
-              runbook: docs/how-to/recover-from-incidents.md#alerts
+              runbook: docs/operate/incidents.md#alerts
       - { alertname: FlotillaWorkFailed, eval_time: 40m, exp_alerts: *failed }
       - { alertname: FlotillaWorkFailed, eval_time: 55m }
 
@@ -140,7 +140,7 @@ tests:
           - exp_labels: { severity: warning, job: shop, messaging_destination_name: orders }
             exp_annotations:
               summary: Failed jobs of orders wait for an operator.
-              runbook: docs/how-to/recover-from-incidents.md#alerts
+              runbook: docs/operate/incidents.md#alerts
       - { alertname: FlotillaJobsFailed, eval_time: 55m }
 
   - interval: 1m
@@ -155,7 +155,7 @@ tests:
           - exp_labels: { severity: warning, job: shop, rpc_service: orders }
             exp_annotations:
               summary: Failed sagas of orders wait for an operator.
-              runbook: docs/how-to/recover-from-incidents.md#alerts
+              runbook: docs/operate/incidents.md#alerts
       - { alertname: FlotillaSagasFailed, eval_time: 55m }
 
   - interval: 1m
@@ -170,7 +170,7 @@ tests:
           - exp_labels: { severity: warning, job: shop, messaging_destination_name: orders, messaging_consumer_group_name: mailer }
             exp_annotations:
               summary: mailer keeps failing on events of orders.
-              runbook: docs/how-to/recover-from-incidents.md#alerts
+              runbook: docs/operate/incidents.md#alerts
       - { alertname: FlotillaSubscriberFailing, eval_time: 55m }
 
   - interval: 1m
@@ -185,7 +185,7 @@ tests:
           - exp_labels: { severity: warning, job: shop, messaging_destination_name: orders, messaging_consumer_group_name: mailer }
             exp_annotations:
               summary: Events of orders wait for mailer.
-              runbook: docs/how-to/recover-from-incidents.md#alerts
+              runbook: docs/operate/incidents.md#alerts
       - { alertname: FlotillaEventBacklog, eval_time: 55m }
 
   - interval: 1m
@@ -200,7 +200,7 @@ tests:
           - exp_labels: { severity: warning, job: shop, messaging_destination_name: orders }
             exp_annotations:
               summary: Due jobs of orders do not start.
-              runbook: docs/how-to/recover-from-incidents.md#alerts
+              runbook: docs/operate/incidents.md#alerts
       - { alertname: FlotillaJobBacklog, eval_time: 55m }
 
   - interval: 1m
@@ -215,5 +215,5 @@ tests:
           - exp_labels: { severity: warning, job: shop, service: orders, projection: sales@1 }
             exp_annotations:
               summary: The projection sales@1 of orders is behind.
-              runbook: docs/how-to/recover-from-incidents.md#alerts
+              runbook: docs/operate/incidents.md#alerts
       - { alertname: FlotillaProjectionLag, eval_time: 55m }

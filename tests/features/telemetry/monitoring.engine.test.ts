@@ -34,10 +34,7 @@ const matches = (text: string, pattern: RegExp) =>
 
 test('each alert has a runbook entry, and a test in which it fires', () => {
 	const names = rules.map(({ alert }) => alert);
-	assert.deepEqual(
-		matches(read('docs/how-to/recover-from-incidents.md'), /^\| `(Flotilla\w+)`/gm),
-		names,
-	);
+	assert.deepEqual(matches(read('docs/operate/incidents.md'), /^\| `(Flotilla\w+)`/gm), names);
 	assert.deepEqual(
 		matches(
 			read('tests/features/telemetry/alerts.test.yml'),

@@ -94,7 +94,7 @@ test('a published package names its repository, and its README links there', asy
 		url: `git+${REPOSITORY}.git`,
 		directory: 'packages/engines/postgres',
 	});
-	assert.ok(readme.includes(`](${REPOSITORY}/blob/v${version}/docs/explanation/databases.md)`));
+	assert.ok(readme.includes(`](${REPOSITORY}/blob/v${version}/docs/build/databases.md)`));
 	assert.doesNotMatch(readme, /\]\((?!https:)/);
 });
 

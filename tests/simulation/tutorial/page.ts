@@ -2,7 +2,7 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 
 const root = new URL('../../../', import.meta.url);
-const page = 'docs/tutorial/break-the-shop.md';
+const page = 'docs/start/break-the-shop.md';
 const scenario = 'examples/shop/app/src/shop.sim.ts';
 
 /** A code block: its language, the file that it changes, and its text. */

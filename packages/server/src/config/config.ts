@@ -38,7 +38,7 @@ export interface Config {
 	readonly dataDir?: string | undefined;
 	/** The data directory of the whole app, if several processes on this machine run parts of it. It holds the SQLite databases. `flotilla up` sets it. */
 	readonly appDir?: string | undefined;
-	/** A PostgreSQL server to use instead of embedded SQLite. Needs `@flotilla/postgres`; with a URL, the databases or schemas are named `APP_SERVICE`. A file is read and a function is called for each new connection, so that credentials can rotate. Do not pass a password by flag, where other users can read it. Variable: `FLOTILLA_DATABASE`. */
+	/** A PostgreSQL server instead of SQLite, which needs `@flotilla/postgres`. With a URL, databases or schemas are named `APP_SERVICE`. Each new connection reads the file or calls the function. Other users can read a password in the flag. Variable: `FLOTILLA_DATABASE`. */
 	readonly databases?: string | ((service: string) => string | Promise<string>) | NonNullable<RunOptions['databases']> | undefined;
 	/** The name of this process in a group that replicates its databases. Excludes `databases`. Variable: `FLOTILLA_MEMBER`. */
 	readonly member?: string | undefined;
@@ -188,7 +188,7 @@ export interface LimitsConfig {
 	readonly drainMs?: number | undefined;
 	/** Timeout of a call whose contract and caller set none. Streaming calls have no default timeout. Must be an integer from 100 to 3600000. Default: `10000`. Variable: `FLOTILLA_LIMITS_CALL_TIMEOUT_MS`. */
 	readonly callTimeoutMs?: number | undefined;
-	/** How long a new request may wait for a saturated CPU or a congested database; then it fails with `FLOTILLA_OVERLOADED`. In a burst it may wait three times as long, and never for more than half of its timeout. `Infinity` turns admission control off. Must be an integer from 10 to Infinity. Default: `1000`. Variable: `FLOTILLA_LIMITS_ADMISSION_DELAY_MS`. */
+	/** How long a new request may wait for a saturated CPU or database before it fails with `FLOTILLA_OVERLOADED`. A burst may wait three times as long, within half of its timeout. `Infinity` turns admission control off. Must be an integer from 10 to Infinity. Default: `1000`. Variable: `FLOTILLA_LIMITS_ADMISSION_DELAY_MS`. */
 	readonly admissionDelayMs?: number | undefined;
 	/** Calls in flight in one process; further ones fail with `FLOTILLA_OVERLOADED`, background calls from half of it. Must be an integer from 2 to 1000000. Default: `10000`. Variable: `FLOTILLA_LIMITS_CALLS_IN_FLIGHT`. */
 	readonly callsInFlight?: number | undefined;
@@ -204,7 +204,7 @@ export interface LimitsConfig {
 	readonly callBackoffMaxMs?: number | undefined;
 	/** Time without a response after which a query is also sent to another instance. `policies` overrides it for a service. Must be an integer from 1 to 3600000. Default: `1000`. Variable: `FLOTILLA_LIMITS_QUERY_HEDGE_MS`. */
 	readonly queryHedgeMs?: number | undefined;
-	/** Time for which an instance may send nothing, not even the response to a ping, while calls wait for it. They are then also sent to another instance, and new ones avoid it. Keep it above the round trip, and above the longest time for which a handler blocks its process. Must be an integer from 100 to 3600000. Default: `1000`. Variable: `FLOTILLA_LIMITS_INSTANCE_STALL_MS`. */
+	/** How long an instance may stay silent, even after a ping, before its waiting calls also go to another instance. Keep it above the round trip, and above the longest time that a handler blocks its process. Must be an integer from 100 to 3600000. Default: `1000`. Variable: `FLOTILLA_LIMITS_INSTANCE_STALL_MS`. */
 	readonly instanceStallMs?: number | undefined;
 	/** Timeout for the delivery of an event to another process, and for other internal requests. The event is then delivered again. Must be an integer from 15000 to 3600000. Default: `30000`. Variable: `FLOTILLA_LIMITS_PEER_TIMEOUT_MS`. */
 	readonly peerTimeoutMs?: number | undefined;

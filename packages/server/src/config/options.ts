@@ -98,14 +98,14 @@ const storage: Options = {
 			),
 		),
 		description:
-			'A PostgreSQL server to use instead of embedded SQLite. Needs [`@flotilla/postgres`](../how-to/use-postgresql.md); with a URL, the databases or schemas are named `APP_SERVICE`. A file is read and a function is called for each new connection, so that credentials can rotate. Do not pass a password by flag, where other users can read it.',
+			'A [PostgreSQL](../operate/postgresql.md) server instead of SQLite, which needs `@flotilla/postgres`. With a URL, databases or schemas are named `APP_SERVICE`. Each new connection reads the file or calls the function. Other users can read a password in the flag.',
 		variable: 'FLOTILLA_DATABASE',
 		flag: '--database <URL>',
 	},
 	member: {
 		type: string('a name'),
 		description:
-			'The name of this process in a group that [replicates its databases](../how-to/replicate-databases.md). Excludes `databases`.',
+			'The name of this process in a group that [replicates its databases](../optional/replication.md). Excludes `databases`.',
 		variable: 'FLOTILLA_MEMBER',
 		flag: '--member <NAME>',
 	},
@@ -124,7 +124,7 @@ const storage: Options = {
 	},
 	broker: {
 		type: instance("NonNullable<RunOptions['broker']>", 'nats({ servers })', 'open'),
-		description: 'The [message broker](brokers.md) of connectors.',
+		description: 'The [message broker](../optional/brokers.md) of connectors.',
 	},
 	lockStore: {
 		type: instance(
@@ -133,7 +133,7 @@ const storage: Options = {
 			'openLocks',
 		),
 		description:
-			'The [server for locks and elections](locks.md#stores). Default: the database of each service.',
+			'The [server for locks and elections](../optional/locks.md#stores). Default: the database of each service.',
 	},
 };
 
@@ -244,7 +244,7 @@ const gateway: Options = {
 			object('{ readonly lock: ContractsLock }', { lock: anyObject }, ['lock']),
 		),
 		description:
-			'Also serves the operations [over gRPC](../how-to/call-over-grpc.md). With `true`, field numbers come from `contracts.lock.json`, which must exist.',
+			'Also serves the operations [over gRPC](../optional/grpc-and-graphql.md#call-a-service-over-grpc). With `true`, field numbers come from `contracts.lock.json`, which must exist.',
 	},
 	graphql: {
 		type: either(
@@ -255,12 +255,13 @@ const gateway: Options = {
 			}),
 		),
 		description:
-			'Also serves the operations [at `/graphql`](../how-to/serve-graphql.md). With `introspection: false`, clients cannot read the schema.',
+			'Also serves the operations [at `/graphql`](../optional/grpc-and-graphql.md#query-with-graphql). With `introspection: false`, clients cannot read the schema.',
 		isReloadable: true,
 	},
 	routes: {
 		type: list({ ...anyObject, typescript: 'GatewayRoute' }, 'a list of proxy(...) and route(...)'),
-		description: '[Routes](../how-to/route-to-other-services.md) beside those of the contracts.',
+		description:
+			'[Routes](../build/adopt.md#proxy-requests-to-another-server) beside those of the contracts.',
 		isReloadable: true,
 	},
 	transforms: {
@@ -278,7 +279,7 @@ const gateway: Options = {
 			['format'],
 		),
 		description:
-			'[Another form for errors](../how-to/serve-an-existing-api.md#errors) than problem details.',
+			'[Another form for errors](../build/adopt.md#keep-your-error-format) than problem details.',
 		isReloadable: true,
 	},
 	pages: {
@@ -329,7 +330,7 @@ const transport: Options = {
 	token: {
 		type: secret,
 		description:
-			'The secret that all processes share. Across machines, it or `transport.tls` is required. `NEW,OLD` [rotates it](../how-to/deploy.md#rotate-secrets).',
+			'The secret that all processes share. Across machines, it or `transport.tls` is required. `NEW,OLD` [rotates it](../operate/deploy.md#rotate-secrets).',
 		variable: 'FLOTILLA_FLEET_TOKEN',
 	},
 	tls: {
@@ -375,8 +376,7 @@ const mesh: Options = {
 	},
 	url: {
 		type: string('an https:// URL', (text) => text.startsWith('https://')),
-		description:
-			'The control plane of [the mesh](../how-to/run-a-mesh.md) that this process joins.',
+		description: 'The control plane of [the mesh](../optional/mesh.md) that this process joins.',
 		variable: 'FLOTILLA_MESH',
 		flag: '--mesh <URL>',
 	},
@@ -474,12 +474,12 @@ const fleet: Options = {
 	policies: {
 		type: record(policy, `{ SERVICE: ${policy.expected} }`),
 		description:
-			'Limits for [calls to other processes](../explanation/resilience.md), by name of the called service.',
+			'Limits for [calls to other processes](../operate/overload.md), by name of the called service.',
 	},
 	lanes: {
 		type: record(lane, `{ 'SERVICE.COMMAND': ${lane.expected} }`),
 		description:
-			'Overrides the limits that contracts set for [the jobs of commands](../explanation/jobs.md#lanes).',
+			'Overrides the limits that contracts set for [the jobs of commands](../build/jobs.md#limit-the-rate-or-the-concurrency).',
 	},
 	cpus: {
 		type: cpus,
@@ -492,7 +492,7 @@ const fleet: Options = {
 	processes: {
 		type: record(group('ProcessConfig', processOptions), '{ NAME: { serve, instances, ... } }'),
 		description:
-			'[The processes](../how-to/deploy.md#describe-the-processes) that `flotilla up` starts and `flotilla deploy` describes.',
+			'[The processes](../operate/deploy.md#describe-the-processes) that `flotilla up` starts and `flotilla deploy` describes.',
 	},
 };
 
@@ -513,7 +513,7 @@ const operations: Options = {
 	encryptionKey: {
 		type: secret,
 		description:
-			'Encrypts the stored results of services with [secret fields](contract.md#secret-fields). With `NEW,OLD` the first encrypts, and both decrypt.',
+			'Encrypts the stored results of services with [secret fields](../build/services.md#return-a-secret). With `NEW,OLD` the first encrypts, and both decrypt.',
 		variable: 'FLOTILLA_ENCRYPTION_KEY',
 	},
 	adminGateways: {

@@ -178,10 +178,9 @@ test('a variable that resembles a known one is rejected with a suggestion', asyn
 });
 
 test('the variables of the commands and of this repository are not taken for mistakes', async () => {
-	const page = readFileSync(new URL('../../../../docs/reference/running.md', import.meta.url));
-	const [, development = ''] = `${page}`.split('Development of this repository');
-	const names = [...development.matchAll(/^\| `(FLOTILLA_\w+)`/gm)].map(([, name = '']) => name);
-	assert.ok(names.length > 3, 'the reference lists them');
+	const page = readFileSync(new URL('../../../../tests/VARIABLES.md', import.meta.url), 'utf8');
+	const names = [...page.matchAll(/^\| `(FLOTILLA_\w+)`/gm)].map(([, name = '']) => name);
+	assert.ok(names.length > 3, 'the page lists them');
 	const others = [
 		'URL',
 		'TOKEN',

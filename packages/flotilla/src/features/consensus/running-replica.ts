@@ -30,7 +30,7 @@ export interface ReplicaParts extends ReplicaOptions {
 	readonly retire: (reason: string) => Promise<void>;
 }
 
-/** Carries out the effects of Raft or Paxos. docs/reference/protocols.md lists the duties. */
+/** Carries out the effects of Raft or Paxos. docs/optional/consensus.md lists the duties. */
 export class RunningReplica implements Replica {
 	readonly #parts: ReplicaParts;
 	readonly #driver: CoreDriver<unknown, unknown, LogInput<unknown>, Effects>;

@@ -189,7 +189,7 @@ export const bank: readonly Mutant[] = [
 		name: 'erasure overtakes an event',
 		story: 'A subscriber stores personal fields that were decrypted before their erasure.',
 		file: 'packages/flotilla/src/features/events/runner/erasing-subscriber.ts',
-		changes: [['rows.length === 0 ? data : rest', 'data']],
+		changes: [['isErased ? rest : data', 'data']],
 		simulations: [erasures],
 	},
 	{

@@ -7,7 +7,7 @@ import { parseForeignJson } from '../../database/rows/exact-numbers.ts';
 import type { BrokerMessage, PublishedEvent } from '../../host/broker.ts';
 import { serviceName } from '../../host/registry.ts';
 import { isObject } from '../../transport/fields.ts';
-import type { LogEvent } from '../events/store/log.ts';
+import type { LogEvent } from '../events/model/event.ts';
 import type { ExternalEvent } from './definition.ts';
 
 /** `orders.v1.placed` for `orders@1/placed`. */

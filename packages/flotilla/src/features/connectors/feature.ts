@@ -5,7 +5,7 @@ import { type FeatureInstance, type FeatureParts, feature } from '../../service/
 import type { Service } from '../../service/service.ts';
 import type { Feature } from '../../service/uses.ts';
 import { requireDatabase } from '../../work/calling-context.ts';
-import type { LogEvent } from '../events/store/log.ts';
+import type { LogEvent } from '../events/model/event.ts';
 import { toCloudEvent } from './cloud-event.ts';
 import type { InboundService } from './definition.ts';
 import { InboundReader } from './inbound-reader.ts';

@@ -8,7 +8,7 @@ import type { AnyAggregate, Service } from '../../service/service.ts';
 import type { Feature } from '../../service/uses.ts';
 import type { TransactionPart } from '../../work/transaction-part.ts';
 import { checkPersonal } from '../events/model/erasure-rules.ts';
-import { checkSchemaVersions } from '../events/store/schema-versions.ts';
+import { checkSchemaVersions } from '../events/runner/schema-versions.ts';
 import type { EventStore } from './administration.ts';
 import { checkRenamed, findDeletedEvent } from './event-names.ts';
 import type { Model } from './fold.ts';

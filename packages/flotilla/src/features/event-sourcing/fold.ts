@@ -3,7 +3,7 @@ import type { WireSchema } from '../../contract/schema.ts';
 import { checkNow } from '../../contract/schema.ts';
 import type { ErrorCode } from '../../errors/error-table.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
-import { eventName, type StreamEvent } from '../events/store/log.ts';
+import { eventName, type StreamEvent } from '../events/model/event.ts';
 import { upcastEvent } from '../events/model/stored-data.ts';
 import { aggregateLimits } from './limits.ts';
 

@@ -2,7 +2,7 @@ import { hex } from '../../context/hex.ts';
 import { givenId } from '../../context/tenant-ids.ts';
 import type { Cryptography } from '../../host/cryptography.ts';
 import type { SqlRow } from '../../host/database.ts';
-import type { StreamEvent } from '../events/store/log.ts';
+import type { StreamEvent } from '../events/model/event.ts';
 
 /**
  * The SHA-256 of an event and of the hash before it in its stream, which is empty for the first. It covers personal

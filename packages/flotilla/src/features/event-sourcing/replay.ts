@@ -1,14 +1,14 @@
 import { base64url } from '../../context/base64url.ts';
-import type { StreamEvent } from '../events/store/log.ts';
-import type { LogAccess } from '../events/runner/log-writer.ts';
+import type { StreamEvent } from '../events/model/event.ts';
 import {
 	decryptText,
 	encryptText,
 	erasedSecret,
 	personsOf,
-	readSecrets,
 	revealed,
-} from '../events/store/personal-fields.ts';
+} from '../events/model/personal-fields.ts';
+import type { LogAccess } from '../events/runner/log-writer.ts';
+import { readSecrets } from '../events/store/secrets.ts';
 import { evolved, type Model, type ReadEvent, readEvent, stateJson, unreadable } from './fold.ts';
 import { aggregateLimits } from './limits.ts';
 import type { Snapshot } from './snapshots.ts';

@@ -10,7 +10,7 @@ import type { SqlSession } from '../../host/database.ts';
 import { formatLimits } from '../../host/format-limits.ts';
 import type { Limits } from '../../limits.ts';
 import type { AnyAggregate } from '../../service/service.ts';
-import type { EmittedEvent, StreamEvent } from '../events/store/log.ts';
+import type { EmittedEvent, StreamEvent } from '../events/model/event.ts';
 import { type LogAccess, type LogWriter, logOf } from '../events/runner/log-writer.ts';
 import type {
 	Aggregate,

@@ -9,15 +9,10 @@ import type { SqlSession } from '../../host/database.ts';
 import { formatLimits } from '../../host/format-limits.ts';
 import { limitTable } from '../../limits.ts';
 import { isObject } from '../../transport/fields.ts';
-import type { StreamEvent } from '../events/store/log.ts';
+import type { StreamEvent } from '../events/model/event.ts';
+import { decryptText, erasedSecret, personsOf } from '../events/model/personal-fields.ts';
 import type { LogAccess, LogWriter } from '../events/runner/log-writer.ts';
-import {
-	decryptText,
-	ensureSecret,
-	erasedSecret,
-	personsOf,
-	readSecrets,
-} from '../events/store/personal-fields.ts';
+import { ensureSecret, readSecrets } from '../events/store/secrets.ts';
 import { type Model, readEvent } from './fold.ts';
 import { eventHash } from './hash-chain.ts';
 import { lockHead, moveHead, readAllStreams, readStream } from './streams.ts';

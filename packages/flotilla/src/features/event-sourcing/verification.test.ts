@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { z } from 'zod';
-import { deleteOldEvents } from '../events/store/log.ts';
 import { logOf } from '../events/runner/log-writer.ts';
+import { deleteOldEvents } from '../events/store/log-deletion.ts';
 import { aggregate } from './aggregate.ts';
 import { aggregateLimits } from './limits.ts';
 import { repositoriesMember } from './model.ts';

@@ -5,12 +5,13 @@ import { type Sql, sql } from '../../database/statements/sql.ts';
 import type { Cryptography } from '../../host/cryptography.ts';
 import type { SqlSession } from '../../host/database.ts';
 import type { Service } from '../../service/service.ts';
-import { epochAt, epochsBetween, toEpochs } from '../events/store/epoch-table.ts';
-import type { LogExtent } from '../events/model/epochs.ts';
 import { eventLimits } from '../events/limits.ts';
-import { columns, newestPosition, type StoredEvent, toEvent } from '../events/store/log.ts';
-import { deletedUntil } from '../events/store/log-start.ts';
-import { revealPersonal } from '../events/store/personal-fields.ts';
+import type { LogExtent } from '../events/model/epochs.ts';
+import { type StoredEvent } from '../events/model/event.ts';
+import { epochAt, epochsBetween, toEpochs } from '../events/store/epoch-table.ts';
+import { columns, newestPosition, toEvent } from '../events/store/log.ts';
+import { deletedUntil } from '../events/store/log-deletion.ts';
+import { revealPersonal } from '../events/store/secrets.ts';
 import { streamingLimits } from './limits.ts';
 import { asPublished, rowsOfEvents } from './published-events.ts';
 

@@ -2,7 +2,7 @@
 // may be stored as `orders@1/paid`, or as `order/paid` from the time when it was private.
 import { list, type Sql, sql } from '../../database/statements/sql.ts';
 import type { Service } from '../../service/service.ts';
-import { eventName, type StoredEvent } from '../events/store/log.ts';
+import { eventName, type StoredEvent } from '../events/model/event.ts';
 import { upcastEvent } from '../events/model/stored-data.ts';
 
 /** The condition for the rows of these events. No address selects an event that is still private. */

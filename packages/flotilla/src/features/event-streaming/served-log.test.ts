@@ -9,10 +9,9 @@ import { nodeHost } from '../../node/node-host.ts';
 import type { Service } from '../../service/service.ts';
 import { UnitHooks } from '../../work/unit-hooks.ts';
 import type { UnitOfWork } from '../../work/unit-of-work.ts';
-import { commitMessageOf } from '../events/runner/change-signal.ts';
+import { commitMessageOf, readersMessage } from '../events/model/notifications.ts';
 import { appendEvents } from '../events/store/append.ts';
 import { messagingMigrations } from '../events/store/migrations.ts';
-import { readersMessage } from '../events/store/readers.ts';
 import { ServedLog } from './served-log.ts';
 
 test('a long poll reads the head again after a commit of another instance, but not for the messages of other features', async (t) => {

@@ -19,6 +19,7 @@ import { callingContext, requireDatabase } from '../../work/calling-context.ts';
 import type { UnitOfWork } from '../../work/unit-of-work.ts';
 import { eventLimits } from './limits.ts';
 import { checkErasure, meetsErasures } from './model/erasure-rules.ts';
+import type { StoredEvent } from './model/event.ts';
 import {
 	decodeEvent,
 	decodeSubscribe,
@@ -26,26 +27,23 @@ import {
 	encodeSubscribe,
 	type SubscribeMessage,
 } from './model/event-messages.ts';
-import { checkStillServed, convertingFor, subscriptionFor } from './model/major-versions.ts';
-import { findUnreadable } from './model/stored-data.ts';
+import { checkStillServed, subscriptionFor } from './model/major-versions.ts';
+import { type Subscription as ReaderSubscription } from './model/subscriptions.ts';
 import { Announcements } from './runner/announcements.ts';
 import { Broadcaster } from './runner/broadcaster.ts';
+import { convertingFor } from './runner/converting-subscriber.ts';
 import { Emitter } from './runner/emitter.ts';
 import { revealingTo } from './runner/erasing-subscriber.ts';
 import { live } from './runner/live.ts';
 import { LogDispatcher } from './runner/log-dispatcher.ts';
 import type { Subscriber } from './runner/reader-queue.ts';
+import { checkSchemaVersions } from './runner/schema-versions.ts';
 import { type Subscription, subscriptionsOf } from './runner/subscriber.ts';
+import { findUnreadable } from './runner/unreadable-events.ts';
 import { expectSubscriptions, keepUnknown } from './store/expected-subscriptions.ts';
 import { mentionsMigration } from './store/identity-migration.ts';
-import type { StoredEvent } from './store/log.ts';
 import { messagingMigrations } from './store/migrations.ts';
-import {
-	listReaders,
-	type Subscription as ReaderSubscription,
-	renewReader,
-} from './store/readers.ts';
-import { checkSchemaVersions } from './store/schema-versions.ts';
+import { listReaders, renewReader } from './store/readers.ts';
 
 /** The messaging feature: `t.emit`, subscribers, live queries. */
 export const events: Feature = feature({

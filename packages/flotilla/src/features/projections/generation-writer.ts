@@ -7,8 +7,7 @@ import type { SqlSession } from '../../host/database.ts';
 import { withDefaults } from '../../work/retry-policy.ts';
 import type { Page, PageEvent } from '../event-streaming/log-pages.ts';
 import { isSameMark, type Mark, markAt } from '../events/model/epochs.ts';
-import { redacted } from '../events/runner/erasing-subscriber.ts';
-import { splitPersonal } from '../events/store/personal-fields.ts';
+import { redacted, splitPersonal } from '../events/model/personal-fields.ts';
 import { readData, upcastEvent } from '../events/model/stored-data.ts';
 
 import type { Projecting, ProjectionHandler } from './definition.ts';

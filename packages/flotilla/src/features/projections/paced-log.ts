@@ -1,9 +1,9 @@
 import type { Clock } from '../../host/clock.ts';
 import type { FollowedLog } from '../event-streaming/followed-log.ts';
 import type { Page, PageRequest } from '../event-streaming/log-pages.ts';
-import { Watcher } from '../events/runner/change-signal.ts';
-import type { Mark } from '../events/model/epochs.ts';
 import { eventLimits } from '../events/limits.ts';
+import type { Mark } from '../events/model/epochs.ts';
+import { Watcher } from '../events/runner/watcher.ts';
 
 export interface PacedLogParts {
 	readonly log: FollowedLog;

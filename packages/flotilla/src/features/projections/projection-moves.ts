@@ -1,6 +1,7 @@
 import type { Clock } from '../../host/clock.ts';
 import type { Database } from '../../host/database.ts';
-import { ChangeSignal, type Watcher } from '../events/runner/change-signal.ts';
+import { ChangeSignal } from '../events/runner/change-signal.ts';
+import { type Watcher } from '../events/runner/watcher.ts';
 
 const messages = { moved: 'view moved', awaited: 'view awaited' } as const;
 

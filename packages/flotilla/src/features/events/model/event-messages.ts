@@ -11,7 +11,7 @@ import {
 } from '../../../transport/fields.ts';
 import { malformed } from '../../../transport/frame.ts';
 import { problemOfRetryPolicy, type RetryPolicy } from '../../../work/retry-policy.ts';
-import type { EventForm } from '../store/log.ts';
+import type { EventForm } from './event.ts';
 
 /** An event for a subscriber in another process. */
 export interface EventMessage {

@@ -10,9 +10,8 @@ import { schemaVersionOf, upcast } from '../../../contract/upcast.ts';
 import { FlotillaError } from '../../../errors/flotilla-error.ts';
 import { limitTable } from '../../../limits.ts';
 import type { Service } from '../../../service/service.ts';
-import { type EmittedEvent, type EventForm, eventName, type LogEvent } from '../store/log.ts';
-import { splitPersonal } from '../store/personal-fields.ts';
-import type { Subscriber } from '../runner/reader-queue.ts';
+import { type EmittedEvent, type EventForm, eventName, type LogEvent } from './event.ts';
+import { splitPersonal } from './personal-fields.ts';
 import { readData } from './stored-data.ts';
 
 export type Emitting = Pick<Service, 'contract' | 'olderVersions'>;
@@ -126,22 +125,6 @@ function losslessly(json: string, { type, older, convert }: Conversion): string 
 		// The delivery to a subscriber of that version reports the error of the conversion.
 		return undefined;
 	}
-}
-
-/** Wraps a subscriber. @param versionOf See `Reader.emitterVersion`. */
-export function convertingFor(
-	subscriber: Subscriber,
-	versionOf: () => number | undefined,
-	emitter: Emitting,
-): Subscriber {
-	return {
-		service: subscriber.service,
-		deliver: (event, isFirst) => {
-			const version = versionOf();
-			if (isIn(version, event)) return subscriber.deliver(event, isFirst);
-			return inVersion(version, event, emitter).then((one) => subscriber.deliver(one, isFirst));
-		},
-	};
 }
 
 /** Finds the subscription for an event of any version, and gives the event its address and the best form for it. */

@@ -1,14 +1,10 @@
-import { lastingAddress } from '../../../context/identity.ts';
 import type { EventType } from '../../../contract/compile-events.ts';
-import type { Contract } from '../../../contract/contract.ts';
 import { storedJson } from '../../../contract/stored-json.ts';
 import { type StoredType, schemaVersionOf, type Upcast, upcast } from '../../../contract/upcast.ts';
 import { FlotillaError } from '../../../errors/flotilla-error.ts';
-import type { SqlSession } from '../../../host/database.ts';
 import { limitTable } from '../../../limits.ts';
 import { checkedData, type WithCheckedData } from './checked-data.ts';
-import { eventName, firstWaiting, type StoredEvent } from '../store/log.ts';
-import { listReaders, subscribedInAdvance } from '../store/readers.ts';
+import type { StoredEvent } from './event.ts';
 import { upcastUnversioned } from './unversioned.ts';
 
 type StoredData = Pick<StoredEvent, 'data' | 'schemaVersion'>;
@@ -89,39 +85,4 @@ function hasValue(data: unknown, path: string): boolean {
 		value = (value as Readonly<Record<string, unknown>> | undefined)?.[name];
 	}
 	return value !== undefined;
-}
-
-/**
- * Finds an event that waits for a reader and that the contract of its emitter cannot read: it was removed
- * from the contract, or its data has another form.
- *
- * @returns The reason, which names the event and its reader; `undefined` when all can be read.
- */
-export async function findUnreadable(
-	session: SqlSession,
-	{ name, version, events }: Contract,
-): Promise<string | undefined> {
-	const readers = await listReaders(session);
-	for (const one of readers) {
-		const { reader, events: wanted = [], position } = one;
-		if (wanted.length === 0) continue;
-		const waiting = await firstWaiting(session, { reader, events: wanted, after: position });
-		if (waiting.length === 0) continue;
-		const inAdvance = await subscribedInAdvance(session, one);
-		for (const event of waiting) {
-			// Such an event must not prevent a rollback of its emitter.
-			const address = lastingAddress(event.event);
-			if (inAdvance.includes(address) || !wanted.includes(address)) continue;
-			const type = events.get(eventName(address));
-			if (type === undefined) {
-				return `The event ${event.event} ${event.id} waits for ${reader}, but ${name}@${version} no longer has it.`;
-			}
-			try {
-				await readData(type, event);
-			} catch (error) {
-				return `${(error as Error).message} It waits for ${reader}.`;
-			}
-		}
-	}
-	return undefined;
 }

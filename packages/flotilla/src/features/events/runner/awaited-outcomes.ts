@@ -2,9 +2,10 @@ import { CallContext } from '../../../call/call-context.ts';
 import type { Context } from '../../../context/context.ts';
 import { givenId, storedId } from '../../../context/tenant-ids.ts';
 import { InFlight } from '../../../host/in-flight.ts';
-import type { ChangeSignal, Watcher } from './change-signal.ts';
 import { eventLimits } from '../limits.ts';
-import type { LogEvent } from '../store/log.ts';
+import type { LogEvent } from '../model/event.ts';
+import type { ChangeSignal } from './change-signal.ts';
+import type { Watcher } from './watcher.ts';
 
 /**
  * Watches the ordering key of a command with `awaitOutcome` from its commit on. The gateway has the result of that

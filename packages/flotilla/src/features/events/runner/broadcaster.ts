@@ -7,11 +7,13 @@ import type { Service } from '../../../service/service.ts';
 import type { Telemetry } from '../../../telemetry/telemetry.ts';
 import type { Peers } from '../../../transport/discovery/peers.ts';
 import { ofEvents } from '../../../transport/mesh.ts';
-import { encodeEvent } from '../model/event-messages.ts';
 import { eventLimits } from '../limits.ts';
-import type { LogEvent } from '../store/log.ts';
+import type { LogEvent } from '../model/event.ts';
+import { encodeEvent } from '../model/event-messages.ts';
 import { inVersion, isIn } from '../model/major-versions.ts';
-import { listReaders, type Reader, readersMessage } from '../store/readers.ts';
+import { readersMessage } from '../model/notifications.ts';
+import { type Reader } from '../model/subscriptions.ts';
+import { listReaders } from '../store/readers.ts';
 
 export interface BroadcasterParts {
 	/** The database of the emitting service. */

@@ -1,8 +1,7 @@
-import type { Cancellation } from '../../../context/cancellation.ts';
 import { givenId, tenantOfId } from '../../../context/tenant-ids.ts';
 import type { Clock } from '../../../host/clock.ts';
-import { formatLimits } from '../../../host/format-limits.ts';
 import { InFlight } from '../../../host/in-flight.ts';
+import { Watcher } from './watcher.ts';
 
 /** Notifies the watchers of an ordering key after a commit. An event without a tenant concerns those of all tenants. */
 export class ChangeSignal {
@@ -41,78 +40,4 @@ export class ChangeSignal {
 		watchers.set(watcher, tenant);
 		return watcher;
 	}
-}
-
-/** Watches one key. A change between two waits is not lost. */
-export class Watcher {
-	readonly #clock: Clock;
-	readonly #close: () => void;
-	#changed = false;
-	#wake: (() => void) | undefined;
-
-	constructor(clock: Clock, close: () => void = () => {}) {
-		this.#clock = clock;
-		this.#close = close;
-	}
-
-	wake(): void {
-		this.#changed = true;
-		this.#wake?.();
-	}
-
-	/** Resolves after the next change, after `timeoutMs`, or when cancelled. */
-	wait(timeoutMs: number, cancellation: Cancellation | undefined): Promise<void> {
-		return this.#wait(timeoutMs, { cancellation, keepsAlive: true });
-	}
-
-	/** Like `wait`, for work in the background: it does not keep the process alive. */
-	idle(timeoutMs: number): Promise<void> {
-		return this.#wait(timeoutMs, { cancellation: undefined, keepsAlive: false });
-	}
-
-	async #wait(
-		timeoutMs: number,
-		{ cancellation, keepsAlive }: { cancellation: Cancellation | undefined; keepsAlive: boolean },
-	): Promise<void> {
-		if (!this.#changed && cancellation?.reason === undefined) {
-			await new Promise<void>((resolve) => {
-				const timer = this.#clock.setTimer(timeoutMs, () => this.#wake?.());
-				timer.keepAlive(keepsAlive);
-				// V8 would create it in the old generation if it were assigned directly.
-				const wake = (): void => {
-					this.#wake = undefined;
-					timer.cancel();
-					cancellation?.unsubscribe(wake);
-					resolve();
-				};
-				this.#wake = wake;
-				cancellation?.subscribe(wake);
-			});
-		}
-		this.#changed = false;
-	}
-
-	close(): void {
-		this.#close();
-	}
-
-	[Symbol.dispose](): void {
-		this.close();
-	}
-}
-
-/** Encodes the ordering keys that a commit has changed for other instances, as a JSON array. An empty message stands for any key. */
-export function commitMessageOf(keys: readonly string[]): string {
-	const message = JSON.stringify(keys);
-	return Buffer.byteLength(message) <= formatLimits.notificationBytes ? message : '';
-}
-
-/** Other features send their own messages over the same database. */
-export function isCommitMessage(message: string): boolean {
-	return message === '' || message.startsWith('[');
-}
-
-/** Returns `undefined` if any key may have changed. */
-export function keysOf(commitMessage: string): readonly string[] | undefined {
-	return commitMessage === '' ? undefined : JSON.parse(commitMessage);
 }

@@ -5,9 +5,10 @@ import { type Sql, sql } from '../../../database/statements/sql.ts';
 import { BackgroundTask } from '../../../host/background-task.ts';
 import type { Clock } from '../../../host/clock.ts';
 import type { Database } from '../../../host/database.ts';
+import { type Share } from '../model/share.ts';
 import { somePending } from '../store/append.ts';
 import { newestPosition } from '../store/log.ts';
-import { mayBeInShare, type Share } from '../store/shares.ts';
+import { mayBeInShare } from '../store/shares.ts';
 
 /** Notifies the other instances that one has joined or left. */
 const changedMessage = 'deliverers';

@@ -13,7 +13,7 @@ import type { RandomSource } from '../../../host/random.ts';
 import type { Limits } from '../../../limits.ts';
 import { boundMembers } from '../../../work/bound-members.ts';
 import { CheckedData, checkedData, type WithCheckedData } from '../model/checked-data.ts';
-import type { EmittedEvent, LogEvent } from '../store/log.ts';
+import type { EmittedEvent, LogEvent } from '../model/event.ts';
 import { type Emitting, inOldestExactForm } from '../model/major-versions.ts';
 
 export interface EmissionParts {

@@ -7,13 +7,18 @@ import type { Telemetry } from '../../../telemetry/telemetry.ts';
 import type { TransactionPart, TransactionRun } from '../../../work/transaction-part.ts';
 import type { UnitOfWork } from '../../../work/unit-of-work.ts';
 import type { Emitting } from '../model/major-versions.ts';
+import {
+	commitMessageOf,
+	isCommitMessage,
+	keysOf,
+	readersMessage,
+} from '../model/notifications.ts';
 import { latest, tokenText } from '../model/token.ts';
 import { Mentions } from '../store/mentions.ts';
 import { personIds } from '../store/persons.ts';
-import { readersMessage } from '../store/readers.ts';
 import { AwaitedOutcomes } from './awaited-outcomes.ts';
 import type { Broadcaster } from './broadcaster.ts';
-import { ChangeSignal, commitMessageOf, isCommitMessage, keysOf } from './change-signal.ts';
+import { ChangeSignal } from './change-signal.ts';
 import { Emission, type EmissionParts } from './emission.ts';
 import type { LogDispatcher } from './log-dispatcher.ts';
 import { LogEpochs } from './log-epochs.ts';

@@ -9,14 +9,17 @@ import type { Limits } from '../../../limits.ts';
 import type { Telemetry } from '../../../telemetry/telemetry.ts';
 import type { AttemptLog } from '../../../work/attempt-log.ts';
 import { eventLimits } from '../limits.ts';
+import { type StoredEvent } from '../model/event.ts';
+import { commitMessageOf } from '../model/notifications.ts';
+import type { Claim } from '../model/share.ts';
+import { isSameShare } from '../model/share.ts';
+import { type Reader } from '../model/subscriptions.ts';
 import { hasPending, isLogEmpty, numberPending } from '../store/append.ts';
 import { alignCursor, type Backfill } from '../store/backfill.ts';
-import { LogReads, type StoredEvent } from '../store/log.ts';
-import { listReaders, type Reader } from '../store/readers.ts';
-import type { Claim, Share } from '../store/shares.ts';
-import { commitMessageOf } from './change-signal.ts';
+import { listReaders } from '../store/readers.ts';
 import { Deliverers, type Poll } from './deliverers.ts';
 import type { LogEpochs } from './log-epochs.ts';
+import { LogReads } from './log-reads.ts';
 import { ReaderQueue, type Subscriber } from './reader-queue.ts';
 import { Retention } from './retention.ts';
 
@@ -341,8 +344,4 @@ export class LogDispatcher {
 		const { database, telemetry } = this.#parts;
 		telemetry.log('warn', message, { service: database.name, ...fields });
 	}
-}
-
-function isSameShare(left: Share | undefined, right: Share | undefined): boolean {
-	return left?.index === right?.index && left?.count === right?.count;
 }

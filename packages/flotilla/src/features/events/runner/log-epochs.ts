@@ -1,12 +1,12 @@
 import { singleStatement } from '../../../database/session/single-statement.ts';
-import { sql } from '../../../database/statements/sql.ts';
 import type { Database, SqlSession } from '../../../host/database.ts';
 import type { Host } from '../../../host/host.ts';
 import type { Telemetry } from '../../../telemetry/telemetry.ts';
+import { type StoredEvent } from '../model/event.ts';
 import { lockingAtEnd } from '../store/append.ts';
 import { epochInsert } from '../store/epoch-table.ts';
-import { newestPosition, type StoredEvent } from '../store/log.ts';
-import { deletedUntil } from '../store/log-start.ts';
+import { newestPosition } from '../store/log.ts';
+import { isEventLost } from '../store/log-deletion.ts';
 import { markStart } from '../store/start-points.ts';
 
 export interface LogEpochsParts {
@@ -58,17 +58,14 @@ export class LogEpochs {
 
 	async #resume(session: SqlSession): Promise<void> {
 		const { database, host, telemetry } = this.#parts;
-		const position = this.#position;
-		const [{ rows }] = await Promise.all([
-			session.query(sql`
-				select 1 as is_lost where ${deletedUntil} < ${position}
-					and not exists (select 1 from flotilla_log where position = ${position} and id = ${this.#id})`),
+		const [isLost] = await Promise.all([
+			isEventLost(session, { position: this.#position, id: this.#id }),
 			// A subscription may be among the lost commits. Its next renewal begins here.
 			markStart(session, [], host.clock.wallMs()),
 			this.#insert(session),
 		]);
 		this.#position = 0;
-		if (rows.length === 0) return;
+		if (!isLost) return;
 		telemetry.log('error', 'the database went back in time, and has lost acknowledged commits', {
 			service: database.name,
 			lost_event_id: this.#id,

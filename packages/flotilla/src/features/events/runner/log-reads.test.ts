@@ -6,13 +6,14 @@ import { test } from 'node:test';
 import * as fc from 'fast-check';
 import { migrate } from '../../../database/migrations/migrate.ts';
 import { nodeHost } from '../../../node/node-host.ts';
+import { ClaimLost } from '../model/share.ts';
 import { appendEvents } from '../store/append.ts';
 import { alignCursor } from '../store/backfill.ts';
-import { LogReads, type ReadEvents, type ReadRange } from '../store/log.ts';
 import { messagingMigrations } from '../store/migrations.ts';
 import { parkKey } from '../store/parked.ts';
 import { renewReader } from '../store/readers.ts';
-import { ClaimLost } from '../store/shares.ts';
+import { type ReadEvents, type ReadRange } from '../store/unread-events.ts';
+import { LogReads } from './log-reads.ts';
 
 const [placed, paid, shipped] = ['orders@1/placed', 'orders@1/paid', 'orders@1/shipped'] as const;
 

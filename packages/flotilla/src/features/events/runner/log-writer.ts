@@ -5,12 +5,13 @@ import type { TenantIds } from '../../../database/migrations/tenant-ids.ts';
 import type { Rewind } from '../../../database/session/savepoints.ts';
 import type { Cryptography } from '../../../host/cryptography.ts';
 import type { SqlSession } from '../../../host/database.ts';
+import type { EmittedEvent, LogEvent, StoredEvent } from '../model/event.ts';
+import { encryptText, erasedSecret, splitPersonal } from '../model/personal-fields.ts';
 import { type Appended, appendEvents, positioned } from '../store/append.ts';
-import type { Emission } from './emission.ts';
-import type { EmittedEvent, LogEvent, StoredEvent } from '../store/log.ts';
 import { erasePerson, type Mentions } from '../store/mentions.ts';
-import { encryptText, ensureSecret, erasedSecret, splitPersonal } from '../store/personal-fields.ts';
 import { reachOf } from '../store/persons.ts';
+import { ensureSecret } from '../store/secrets.ts';
+import type { Emission } from './emission.ts';
 
 /** The hidden member of every handle `t`: a `LogWriter` in a transaction, a `LogHandle` on a snapshot. */
 export const logMember: unique symbol = Symbol.for('flotilla.log');

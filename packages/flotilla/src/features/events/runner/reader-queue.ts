@@ -15,28 +15,29 @@ import type { Limits } from '../../../limits.ts';
 import type { Gauge } from '../../../telemetry/series.ts';
 import type { Telemetry } from '../../../telemetry/telemetry.ts';
 import type { AttemptLog } from '../../../work/attempt-log.ts';
+import { eventLimits } from '../limits.ts';
 import {
 	type DeliveryRetries,
 	deliveryDelayMs,
 	isOutage,
 	longestDelayMs,
 } from '../model/delivery-retries.ts';
+import type { StoredEvent } from '../model/event.ts';
 import type { RetryPolicies } from '../model/event-messages.ts';
-import { eventLimits } from '../limits.ts';
-import type { LogReads, StoredEvent } from '../store/log.ts';
+import { failedEventId, neverMs } from '../model/parked-key.ts';
+import { Progress } from '../model/progress.ts';
+import { type Claim, ClaimLost, isInShare } from '../model/share.ts';
 import {
 	countBacklog,
-	failedEventId,
 	listParked,
-	neverMs,
 	parkKey,
 	readParked,
 	releaseKey,
 	removeMissed,
 } from '../store/parked.ts';
-import { Progress } from '../model/progress.ts';
 import { moveReader } from '../store/readers.ts';
-import { type Claim, ClaimLost, holdClaim, isInShare, moveShare } from '../store/shares.ts';
+import { holdClaim, moveShare } from '../store/shares.ts';
+import type { LogReads } from './log-reads.ts';
 
 /** A service that subscribes to events of another one. */
 export interface Subscriber {

@@ -14,7 +14,7 @@ import { idempotencyMigrations } from '../../../work/idempotency-migrations.ts';
 import { Quarantine } from '../../../work/quarantine.ts';
 import { ResultCipher } from '../../../work/result-cipher.ts';
 import { UnitOfWork } from '../../../work/unit-of-work.ts';
-import type { StoredEvent } from '../store/log.ts';
+import type { StoredEvent } from '../model/event.ts';
 import { subscriptionsOf } from './subscriber.ts';
 
 const Reported = z.object({ key: z.string() });

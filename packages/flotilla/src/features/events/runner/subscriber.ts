@@ -25,9 +25,9 @@ import {
 } from '../../../work/retry-policy.ts';
 import type { UnitOfWork } from '../../../work/unit-of-work.ts';
 import { eventLimits } from '../limits.ts';
+import type { StoredEvent } from '../model/event.ts';
+import { splitPersonal } from '../model/personal-fields.ts';
 import { inCurrentVersion, readData } from '../model/stored-data.ts';
-import type { StoredEvent } from '../store/log.ts';
-import { splitPersonal } from '../store/personal-fields.ts';
 import { countLost } from './broadcaster.ts';
 import { respectingErasure } from './erasing-subscriber.ts';
 import type { Subscriber } from './reader-queue.ts';

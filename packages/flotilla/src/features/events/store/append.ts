@@ -13,16 +13,9 @@ import { issue } from '../../../database/session/issue.ts';
 import { type Sql, sql } from '../../../database/statements/sql.ts';
 import type { BatchKind, Dialect, SqlSession } from '../../../host/database.ts';
 import { eventLimits } from '../limits.ts';
-import {
-	columns,
-	type LogEvent,
-	limitTo,
-	newestPosition,
-	type StoredEvent,
-	type StreamEvent,
-	toEvent,
-} from './log.ts';
-import { keyHash } from './shares.ts';
+import { type LogEvent, type StoredEvent, type StreamEvent } from '../model/event.ts';
+import { keyHash } from '../model/share.ts';
+import { columns, limitTo, newestPosition, toEvent } from './log.ts';
 
 type AppendedEvent = LogEvent & Partial<StreamEvent>;
 

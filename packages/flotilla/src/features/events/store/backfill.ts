@@ -4,9 +4,10 @@
 import { setBased } from '../../../database/statements/set-based.ts';
 import { sql } from '../../../database/statements/sql.ts';
 import type { SqlSession } from '../../../host/database.ts';
+import { type Claim } from '../model/share.ts';
 import { isOneOf, newestPosition } from './log.ts';
 import { lockReader } from './readers.ts';
-import { type Claim, claimShare } from './shares.ts';
+import { claimShare } from './shares.ts';
 import { findStart, removeStartPoints } from './start-points.ts';
 
 /** The events behind the cursor that a new subscription gets. */

@@ -1,15 +1,9 @@
 import { lastingAddress } from '../../../context/identity.ts';
 import { sql } from '../../../database/statements/sql.ts';
 import type { SqlSession } from '../../../host/database.ts';
+import { type Reader, type ReaderRow } from '../model/subscriptions.ts';
 import { newestPosition } from './log.ts';
-import {
-	declareReaders,
-	listReaders,
-	lockReader,
-	type Reader,
-	type ReaderRow,
-	saveSubscriptions,
-} from './readers.ts';
+import { declareReaders, listReaders, lockReader, saveSubscriptions } from './readers.ts';
 import { addStartPoints, eventsWithStartPoint, markStart } from './start-points.ts';
 
 /** A service of the emitter's app that needs the emitter. */

@@ -7,18 +7,14 @@ import { migrate } from '../../../database/migrations/migrate.ts';
 import { sql } from '../../../database/statements/sql.ts';
 import type { Database } from '../../../host/database.ts';
 import { nodeHost } from '../../../node/node-host.ts';
-import { appendEvents, numberPending } from './append.ts';
 import { eventLimits } from '../limits.ts';
-import { deleteOldEvents, readEvents } from './log.ts';
+import { type Subscription } from '../model/subscriptions.ts';
+import { appendEvents, numberPending } from './append.ts';
+import { deleteOldEvents } from './log-deletion.ts';
 import { messagingMigrations } from './migrations.ts';
 import { parkKey } from './parked.ts';
-import {
-	declareReaders,
-	listReaders,
-	moveReader,
-	renewReader,
-	type Subscription,
-} from './readers.ts';
+import { declareReaders, listReaders, moveReader, renewReader } from './readers.ts';
+import { readEvents } from './unread-events.ts';
 
 const address = 'sender@1/sent';
 

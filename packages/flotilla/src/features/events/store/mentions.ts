@@ -4,7 +4,8 @@ import { setBased } from '../../../database/statements/set-based.ts';
 import { sql } from '../../../database/statements/sql.ts';
 import type { SqlSession } from '../../../host/database.ts';
 import { eraseResults, type RecordKey } from '../../../work/idempotency-store.ts';
-import { destroySecret, erasedSecret, readSecrets } from './personal-fields.ts';
+import { erasedSecret } from '../model/personal-fields.ts';
+import { destroySecret, readSecrets } from './secrets.ts';
 
 /**
  * The persons whose fields each call has read or written. Its result may repeat those fields in any form, so an erasure

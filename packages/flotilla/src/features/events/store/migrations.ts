@@ -1,7 +1,6 @@
 import type { Migration, PlatformMigration } from '../../../database/migrations/migration.ts';
 import { epochsMigration } from './epoch-table.ts';
 import { identityMigration } from './identity-migration.ts';
-import { logStartMigration } from './log-start.ts';
 import { tenantsMigration } from './tenants-migration.ts';
 
 // Databases of earlier versions have run these two, so they stay as they were.
@@ -191,6 +190,17 @@ const retryPolicies: Migration = {
 	sql: 'alter table flotilla_readers add column retry text;',
 };
 
+/** See `log-deletion.ts`. Until this migration, a log has no gaps. */
+const logStart: Migration = {
+	name: 'flotilla-0029-log-start',
+	sql: `
+insert into flotilla_start_points (reader, event, position, until_ms)
+	select '/log', 'deleted', coalesce(min(position), 1) - 1, 0 from flotilla_log;
+insert into flotilla_start_points (reader, event, position, until_ms)
+	select '/log', 'oldest', coalesce(min(position), 0), 0 from flotilla_log;
+`,
+};
+
 const shareTables = `
 alter table flotilla_log add column is_pending bigint;
 alter table flotilla_log add column key_hash bigint;
@@ -261,7 +271,7 @@ export const messagingMigrations: readonly Migration[] = [
 	streams,
 	schemaVersions,
 	retryPolicies,
-	logStartMigration,
+	logStart,
 	positionsAtCommit,
 	pendingIndex,
 	epochsMigration,

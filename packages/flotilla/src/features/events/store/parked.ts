@@ -1,29 +1,12 @@
 import { setBased } from '../../../database/statements/set-based.ts';
 import { list, type Sql, sql } from '../../../database/statements/sql.ts';
 import type { SqlRow, SqlSession } from '../../../host/database.ts';
-import { columns, isOneOf, readEventsOfKey, type StoredEvent, toEvent } from './log.ts';
-import { keyHash, mayBeInShare, type Share } from './shares.ts';
-
-/** An ordering key whose events wait in the database, because the first of them keeps failing, or was missed. */
-export interface ParkedKey {
-	readonly key: string;
-	/** The position of the first event that the reader has not seen. */
-	readonly position: number;
-	/** The number of failures; 0 when the key waits because its events do not fit into memory. */
-	readonly attempts: number;
-	/** The time of the next attempt, on the wall clock, or `neverMs`. */
-	readonly nextAtMs: number;
-	/** The message of the last failure; empty when there was none. */
-	readonly error: string;
-}
-
-/** The time of the next attempt of a key whose event has failed: it waits for an operator. */
-export const neverMs: number = Number.MAX_SAFE_INTEGER;
-
-/** Identifies the failed event of a parked key for operators. The name of a service has no slash. */
-export function failedEventId(reader: string, key: string): string {
-	return `${reader}/${key}`;
-}
+import { type StoredEvent } from '../model/event.ts';
+import { neverMs, type ParkedKey } from '../model/parked-key.ts';
+import { keyHash, type Share } from '../model/share.ts';
+import { columns, isOneOf, toEvent } from './log.ts';
+import { mayBeInShare } from './shares.ts';
+import { readEventsOfKey } from './unread-events.ts';
 
 /** Parks a key, or records another failure of a parked one, unless an operator has discarded that event by now. */
 export async function parkKey(

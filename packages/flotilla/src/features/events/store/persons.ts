@@ -8,7 +8,7 @@ import {
 import { sql } from '../../../database/statements/sql.ts';
 import { FlotillaError } from '../../../errors/flotilla-error.ts';
 import type { SqlSession } from '../../../host/database.ts';
-import { erasedSecret } from './personal-fields.ts';
+import { erasedSecret } from '../model/personal-fields.ts';
 
 export const personIds: IdKind = {
 	name: 'person',

@@ -3,67 +3,18 @@ import { issue } from '../../../database/session/issue.ts';
 import { setBased } from '../../../database/statements/set-based.ts';
 import { list, type Sql, sql } from '../../../database/statements/sql.ts';
 import type { SqlRow, SqlSession } from '../../../host/database.ts';
-import type { RetryPolicies } from '../model/event-messages.ts';
 import { eventLimits } from '../limits.ts';
+import {
+	type Reader,
+	type ReaderRow,
+	type Renewal,
+	type Renewals,
+	renewalOf,
+	type Subscription,
+} from '../model/subscriptions.ts';
 import { isOneOf, newestPosition } from './log.ts';
 import { retryParked, setParkedAside } from './parked.ts';
 import { addStartPoints, firstCursor, removeStartPoints } from './start-points.ts';
-
-/** Notifies the other instances that the readers may have changed. */
-export const readersMessage = 'readers';
-
-/** A service that reads the log of another one. */
-export interface Reader {
-	/** The name of the service. */
-	readonly reader: string;
-	/** The major version of the emitter's contract in its last renewal. */
-	readonly emitterVersion: number | undefined;
-	/** The lasting addresses of the subscribed events; `undefined` until a process of the service has announced them. */
-	readonly events: readonly string[] | undefined;
-	/** The reader has seen all events up to this position, except those of parked keys. */
-	readonly position: number;
-	/** The time of its last renewal, on the wall clock. */
-	readonly renewedAtMs: number;
-	/** Those of its last renewal. */
-	readonly retry: RetryPolicies;
-}
-
-/** The subscriptions of a service, as announced by one of its processes. */
-export interface Subscription {
-	/** The name of the service. */
-	readonly subscriber: string;
-	/** The major version of its contract of the emitter. */
-	readonly emitterVersion?: number | undefined;
-	/** Lasting addresses, as in `known` and `retry`. */
-	readonly events: readonly string[];
-	/** All events in its contract of the emitter. It has decided against those that `events` lacks. */
-	readonly known?: readonly string[] | undefined;
-	readonly retry?: RetryPolicies | undefined;
-}
-
-/** The time of the last renewal, by address of the event. */
-type Renewals = Readonly<Record<string, number>>;
-
-/** The row of a reader. */
-export interface ReaderRow {
-	readonly position: number;
-	readonly renewals: Renewals;
-	/** The events that some version of the reader has had in its contract. */
-	readonly known: readonly string[];
-	/** The subscriptions with which the cursor has moved last. */
-	readonly cursorEvents: readonly string[];
-	/** The retry policies as JSON. */
-	readonly retry: string | undefined;
-	/** Set by a renewal. */
-	readonly emitterVersion?: number | undefined;
-}
-
-/** The result of `renewReader`. */
-export interface Renewal {
-	readonly row: ReaderRow;
-	/** The events whose subscriptions have expired. */
-	readonly expired: readonly string[];
-}
 
 /**
  * Adds a reader for a service of the app before its first process starts, so that the log keeps all
@@ -137,32 +88,15 @@ export async function saveSubscriptions(
 		where reader = ${reader}`);
 }
 
-/**
- * Records the subscriptions of a service. During a rolling update, older processes may know other events
- * than newer ones, so an event stays for an hour after its last renewal.
- */
+/** Records the subscriptions of a service. See `renewalOf`. */
 export async function renewReader(
 	session: SqlSession,
-	{ subscriber: reader, events, known = [], retry, emitterVersion }: Subscription,
+	subscription: Subscription,
 	nowMs: number,
 ): Promise<Renewal> {
-	const row = await lockOrAddReader(session, reader, nowMs);
-	const learned = [...new Set([...known, ...events])].filter((event) => !row.known.includes(event));
-	const declined = learned.filter((event) => !events.includes(event));
-	const others = Object.entries(row.renewals).filter(
-		([event]) => !events.includes(event) && !declined.includes(event),
-	);
-	const kept = others.filter(([, atMs]) => atMs >= nowMs - eventLimits.subscriptionTtlMs);
-	const expired = others.filter((one) => !kept.includes(one)).map(([event]) => event);
-	const added = events.filter((event) => !(event in row.renewals));
-	const renewals = Object.fromEntries([...kept, ...events.map((event) => [event, nowMs] as const)]);
-	const renewed = {
-		...row,
-		emitterVersion,
-		renewals,
-		known: [...row.known, ...learned],
-		retry: retry && JSON.stringify(retry),
-	};
+	const reader = subscription.subscriber;
+	const renewal = renewalOf(await lockOrAddReader(session, reader, nowMs), subscription, nowMs);
+	const { row, learned, declined, added, expired } = renewal;
 	for (const event of expired) await setParkedAside(session, reader, event);
 	decline(session, reader, declined);
 	await Promise.all([
@@ -172,9 +106,9 @@ export async function renewReader(
 		addStartPoints(session, { reader, events: expired, position: sql`${row.position}` }, nowMs),
 		// Keys may have waited for this version.
 		learned.length > 0 && retryParked(session, reader),
-		saveSubscriptions(session, reader, renewed, nowMs),
+		saveSubscriptions(session, reader, row, nowMs),
 	]);
-	return { row: renewed, expired };
+	return renewal;
 }
 
 /** Stops keeping events for a reader that knows them and does not subscribe to them. */

@@ -1,68 +1,27 @@
 import type { LoggedType } from '../../../contract/compile-events.ts';
 import { schemaVersionOf } from '../../../contract/upcast.ts';
 import { sql } from '../../../database/statements/sql.ts';
-import type { ErrorCode } from '../../../errors/error-table.ts';
-import { FlotillaError } from '../../../errors/flotilla-error.ts';
-import type { Database, SqlSession } from '../../../host/database.ts';
-import type { Telemetry } from '../../../telemetry/telemetry.ts';
+import type { SqlSession } from '../../../host/database.ts';
 import { eventLimits } from '../limits.ts';
-import { upcastEvent } from '../model/stored-data.ts';
+import type { StoredEvent } from '../model/event.ts';
 import { columns, toEvent } from './log.ts';
 
 /** The highest schema version that any start has had, by `patternOf` the event. */
-type Recorded = ReadonlyMap<string, number>;
+export type Recorded = ReadonlyMap<string, number>;
 
 /** The address of an event in all major versions of its contract, for `like`: `orders@%/placed`. */
-function patternOf({ address }: LoggedType): string {
+export function patternOf({ address }: LoggedType): string {
 	return address.replace(/@\d+/, '@%');
 }
 
-/**
- * Compares the schema versions of a service's events with those of earlier starts, and records them. Searches the log
- * only at the first start with an event, and while an upcaster is missing.
- *
- * @throws {FlotillaError} `code`, if the log has unversioned events that are ambiguous, or if an aggregate in an embedded
- *   database has newer events. Other newer events cause a warning: their readers wait, and a rollback must be possible.
- */
-export async function checkSchemaVersions(
-	types: readonly LoggedType[],
-	{
-		database,
-		telemetry,
-		code,
-	}: { readonly database: Database; readonly telemetry: Telemetry; readonly code: ErrorCode },
-): Promise<void> {
-	if (types.length === 0) return;
-	const changed = await database.snapshot(async (session) => {
-		const recorded = await readRecorded(session);
-		for (const type of types) {
-			const ambiguous = recorded.has(patternOf(type))
-				? undefined
-				: await findAmbiguous(session, type);
-			if (ambiguous !== undefined) throw new FlotillaError(code, ambiguous);
-			const newer = await findNewer(session, type, recorded);
-			if (newer === undefined) continue;
-			if (newer.isInStream && database.kind === 'embedded')
-				throw new FlotillaError(code, newer.reason);
-			telemetry.log('warn', newer.reason, { service: database.name });
-		}
-		return types.filter((type) => schemaVersionOf(type) > (recorded.get(patternOf(type)) ?? 0));
-	});
-	if (changed.length === 0) return;
-	await database.transaction(
-		(session) => Promise.all(changed.map((type) => record(session, type))),
-		'read-committed',
-	);
-}
-
-async function readRecorded(session: SqlSession): Promise<Recorded> {
+export async function readRecorded(session: SqlSession): Promise<Recorded> {
 	const { rows } = await session.query(
 		sql`select address, newest_version from flotilla_schema_versions order by address`,
 	);
 	return new Map(rows.map((row) => [String(row.address), Number(row.newest_version)]));
 }
 
-async function record(session: SqlSession, type: LoggedType): Promise<void> {
+export async function recordVersion(session: SqlSession, type: LoggedType): Promise<void> {
 	const version = schemaVersionOf(type);
 	await session.query(sql`
 		insert into flotilla_schema_versions (address, first_version, newest_version)
@@ -71,33 +30,26 @@ async function record(session: SqlSession, type: LoggedType): Promise<void> {
 		where flotilla_schema_versions.newest_version < excluded.newest_version`);
 }
 
-/** Checks the newest unversioned events, so that an ambiguity stops the deployment instead of a later read. */
-async function findAmbiguous(session: SqlSession, type: LoggedType): Promise<string | undefined> {
-	if (type.upcasters.length === 0 || type.unversioned !== undefined) return undefined;
+/** Reads the newest events of a type that have no schema version. */
+export async function newestUnversioned(
+	session: SqlSession,
+	type: LoggedType,
+): Promise<readonly StoredEvent[]> {
 	const { rows } = await session.query(sql`
 		select ${columns} from flotilla_log where event like ${patternOf(type)} and schema_version is null
 		order by entry desc limit ${eventLimits.readBatchSize}`);
-	for (const event of rows.map(toEvent)) {
-		const result = upcastEvent(type, event);
-		if ('problem' in result && result.cause === 'ambiguous')
-			return `The event ${event.event} ${event.id} ${result.problem}.`;
-	}
-	return undefined;
+	return rows.map(toEvent);
 }
 
-/** Finds an event that was stored with an upcaster that the type lacks, under any major version of its contract. */
-async function findNewer(
+/** Finds the highest schema version above that of a type in the log, and whether an aggregate has such an event. */
+export async function findNewerEvents(
 	session: SqlSession,
 	type: LoggedType,
-	recorded: Recorded,
-): Promise<{ readonly reason: string; readonly isInStream: boolean } | undefined> {
-	const version = schemaVersionOf(type);
-	if ((recorded.get(patternOf(type)) ?? 0) <= version) return undefined;
+): Promise<{ readonly version: number; readonly isInStream: boolean } | undefined> {
 	const { rows } = await session.query(sql`
 		select max(schema_version) as found, count(stream) as in_streams from flotilla_log
-		where event like ${patternOf(type)} and schema_version > ${version}`);
+		where event like ${patternOf(type)} and schema_version > ${schemaVersionOf(type)}`);
 	const { found = null, in_streams: inStreams } = rows[0] ?? {};
 	if (found === null) return undefined;
-	const reason = `The log has events ${type.address} of schema version ${found}, but this code reads only up to version ${version}. Deploy the code with the missing upcaster.`;
-	return { reason, isInStream: Number(inStreams) > 0 };
+	return { version: Number(found), isInStream: Number(inStreams) > 0 };
 }

@@ -6,11 +6,12 @@ import { test } from 'node:test';
 import { migrate } from '../../../database/migrations/migrate.ts';
 import { nodeHost } from '../../../node/node-host.ts';
 import { idempotencyMigrations } from '../../../work/idempotency-migrations.ts';
+import { type Claim, ClaimLost, keyHash } from '../model/share.ts';
 import { alignCursor } from './backfill.ts';
-import { readEvents } from './log.ts';
 import { messagingMigrations } from './migrations.ts';
 import { listReaders, renewReader } from './readers.ts';
-import { type Claim, ClaimLost, holdClaim, keyHash, moveShare } from './shares.ts';
+import { holdClaim, moveShare } from './shares.ts';
+import { readEvents } from './unread-events.ts';
 
 const events = ['orders@1/placed'];
 

@@ -6,38 +6,10 @@
 // harmless: it keeps their order, and subscribers ignore duplicates. But it can no longer read the log, park or release a
 // key, or move a cursor.
 
-import { givenId } from '../../../context/tenant-ids.ts';
-import { fnv1a } from '../../../contract/fnv1a.ts';
 import { issue } from '../../../database/session/issue.ts';
 import { type Sql, sql } from '../../../database/statements/sql.ts';
 import type { SqlSession } from '../../../host/database.ts';
-
-/** The keys whose hash leaves the remainder `index` when it is divided by `count`. */
-export interface Share {
-	readonly index: number;
-	readonly count: number;
-}
-
-/** A share, and the unique name of the queue that delivers it. */
-export interface Claim extends Share {
-	readonly holder: string;
-}
-
-/** Thrown when another queue has claimed the keys. */
-export class ClaimLost extends Error {}
-
-/** A whole number below 2^31. It is stored, so it must never change. */
-export function keyHash(key: string): number {
-	// Without the tenant, so that the keys of earlier releases have stayed in their shares.
-	const hash = fnv1a(givenId(key));
-	// The low bits of FNV-1a depend only on the low bits of each character.
-	return Math.imul(hash ^ (hash >>> 16), 0x45d9f3b) >>> 1;
-}
-
-/** Without a share, one instance has all keys. */
-export function isInShare(share: Share | undefined, key: string): boolean {
-	return share === undefined || share.count === 1 || keyHash(key) % share.count === share.index;
-}
+import { type Claim, ClaimLost, type Share } from '../model/share.ts';
 
 const always = sql`1 = 1`;
 

@@ -1,10 +1,9 @@
+import { stackOf } from '../../../call/failure.ts';
 import { base64url } from '../../../context/base64url.ts';
 import type { PersonalFields } from '../../../contract/definition.ts';
-import { list, sql } from '../../../database/statements/sql.ts';
+import { stringOf } from '../../../errors/error-text.ts';
 import type { Cryptography } from '../../../host/cryptography.ts';
-import type { SqlSession } from '../../../host/database.ts';
-import { eventLimits } from '../limits.ts';
-import type { LogEvent } from './log.ts';
+import type { LogEvent } from './event.ts';
 
 /** The keys of persons, by their ids: 32 bytes in base64url, or `erasedSecret`. */
 export type Secrets = ReadonlyMap<string, string>;
@@ -13,40 +12,6 @@ export type Secrets = ReadonlyMap<string, string>;
 export const erasedSecret: string = 'erased'.padEnd(43, '.');
 
 type Fields = Readonly<Record<string, unknown>>;
-
-export async function readSecrets(
-	session: SqlSession,
-	persons: readonly string[],
-): Promise<Secrets> {
-	const secrets = new Map<string, string>();
-	for (let first = 0; first < persons.length; first += eventLimits.readBatchSize) {
-		const some = list(persons.slice(first, first + eventLimits.readBatchSize));
-		const { rows } = await session.query(
-			sql`select person, secret from flotilla_persons where person in (${some})`,
-		);
-		for (const { person, secret } of rows) secrets.set(String(person), String(secret));
-	}
-	return secrets;
-}
-
-/** Returns the key of a person, which is `fresh` if there was none. */
-export async function ensureSecret(
-	session: SqlSession,
-	person: string,
-	fresh: string,
-): Promise<string> {
-	// Inserts first: on PostgreSQL, a look-up that finds nothing conflicts with inserts near by.
-	const { changes } = await session.query(sql`
-		insert into flotilla_persons (person, secret) values (${person}, ${fresh}) on conflict do nothing`);
-	return changes > 0 ? fresh : ((await readSecrets(session, [person])).get(person) as string);
-}
-
-/** Overwrites the key of a person. The row stays, so the person never gets another key. */
-export async function destroySecret(session: SqlSession, person: string): Promise<void> {
-	await session.query(sql`
-		insert into flotilla_persons (person, secret) values (${person}, ${erasedSecret})
-		on conflict (person) do update set secret = excluded.secret`);
-}
 
 /** Separates the personal fields of an event's data from the rest. */
 export function splitPersonal(
@@ -92,12 +57,21 @@ export function revealed<E extends LogEvent>(crypto: Cryptography, secrets: Secr
 	return { ...event, data: JSON.stringify({ ...JSON.parse(event.data), ...JSON.parse(fields) }) };
 }
 
-/** Reveals events with the keys of now. Issues no statement if none has personal fields. */
-export async function revealPersonal<E extends LogEvent>(
-	session: SqlSession,
-	crypto: Cryptography,
-	events: readonly E[],
-): Promise<readonly E[]> {
-	const secrets = await readSecrets(session, personsOf(events));
-	return secrets.size === 0 ? events : events.map((event) => revealed(crypto, secrets, event));
+/** Removes the texts of personal fields from an error, which goes to logs and to the row of a parked key. */
+export function redacted(error: unknown, personal: unknown): unknown {
+	const [message, stack] = [stringOf(error), stackOf(error)];
+	const quoted = textsIn(personal)
+		.filter((text) => message.includes(text) || stack.includes(text))
+		.sort((left, right) => right.length - left.length);
+	if (quoted.length === 0) return error;
+	const clean = (whole: string): string =>
+		quoted.reduce((left, text) => left.replaceAll(text, '[personal]'), whole);
+	return Object.assign(new Error(clean(message)), { stack: clean(stack) });
+}
+
+/** The texts and numbers in a value, also as JSON quotes them. Shorter ones than 3 characters occur in any message. */
+function textsIn(value: unknown): string[] {
+	if (typeof value === 'object') return Object.values(value ?? {}).flatMap(textsIn);
+	const text = typeof value === 'string' || typeof value === 'number' ? String(value) : '';
+	return text.length < 3 ? [] : [text, JSON.stringify(text).slice(1, -1)];
 }

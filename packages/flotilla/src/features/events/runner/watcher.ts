@@ -1,0 +1,60 @@
+import type { Cancellation } from '../../../context/cancellation.ts';
+import type { Clock } from '../../../host/clock.ts';
+
+/** Watches one key. A change between two waits is not lost. */
+export class Watcher {
+	readonly #clock: Clock;
+	readonly #close: () => void;
+	#changed = false;
+	#wake: (() => void) | undefined;
+
+	constructor(clock: Clock, close: () => void = () => {}) {
+		this.#clock = clock;
+		this.#close = close;
+	}
+
+	wake(): void {
+		this.#changed = true;
+		this.#wake?.();
+	}
+
+	/** Resolves after the next change, after `timeoutMs`, or when cancelled. */
+	wait(timeoutMs: number, cancellation: Cancellation | undefined): Promise<void> {
+		return this.#wait(timeoutMs, { cancellation, keepsAlive: true });
+	}
+
+	/** Like `wait`, for work in the background: it does not keep the process alive. */
+	idle(timeoutMs: number): Promise<void> {
+		return this.#wait(timeoutMs, { cancellation: undefined, keepsAlive: false });
+	}
+
+	async #wait(
+		timeoutMs: number,
+		{ cancellation, keepsAlive }: { cancellation: Cancellation | undefined; keepsAlive: boolean },
+	): Promise<void> {
+		if (!this.#changed && cancellation?.reason === undefined) {
+			await new Promise<void>((resolve) => {
+				const timer = this.#clock.setTimer(timeoutMs, () => this.#wake?.());
+				timer.keepAlive(keepsAlive);
+				// V8 would create it in the old generation if it were assigned directly.
+				const wake = (): void => {
+					this.#wake = undefined;
+					timer.cancel();
+					cancellation?.unsubscribe(wake);
+					resolve();
+				};
+				this.#wake = wake;
+				cancellation?.subscribe(wake);
+			});
+		}
+		this.#changed = false;
+	}
+
+	close(): void {
+		this.#close();
+	}
+
+	[Symbol.dispose](): void {
+		this.close();
+	}
+}

@@ -1,0 +1,140 @@
+import { lastingAddress } from '../../../context/identity.ts';
+import { list, type Sql, sql } from '../../../database/statements/sql.ts';
+import type { SqlRow, SqlSession } from '../../../host/database.ts';
+import { eventLimits } from '../limits.ts';
+import type { StoredEvent } from '../model/event.ts';
+import { type Claim, ClaimLost, isInShare } from '../model/share.ts';
+import { columns, isOneOf, limitTo, newestPosition, toEvent } from './log.ts';
+import { isClaimed, mayBeInShare } from './shares.ts';
+
+const readAtOnce = limitTo(eventLimits.readBatchSize);
+
+export interface ReadRange {
+	/** The name of the reader, whose parked keys are left out. */
+	readonly reader: string;
+	/** The lasting addresses of the wanted events; at least one. */
+	readonly events: readonly string[];
+	readonly after: number;
+	readonly count: number;
+	/** Limits the keys. A claim that another instance has taken over reads nothing. */
+	readonly claim?: Claim | undefined;
+}
+
+/** Events, and the position up to which the log was read, which may be beyond the last of them. */
+export interface ReadEvents {
+	readonly events: readonly StoredEvent[];
+	readonly position: number;
+	/** Whether more may follow. */
+	readonly isFull: boolean;
+}
+
+/**
+ * Reads the next events for a reader, in order.
+ *
+ * @throws {ClaimLost}
+ */
+export async function readEvents(session: SqlSession, range: ReadRange): Promise<ReadEvents> {
+	const { reader, claim } = range;
+	const { rows } = await session.query(
+		nextEvents(range, {
+			selected: columns,
+			isWanted: sql`not ${isParkedFor(sql`${reader}`)}`,
+			isAllowed: isClaimed(reader, claim),
+		}),
+	);
+	if (rows.length === 0) throw new ClaimLost();
+	return toReadEvents(rows, range);
+}
+
+/**
+ * Like `readEvents` for each range, in one statement. The ranges must have the same start, count and share.
+ *
+ * @returns `undefined` if the readers must read separately: one has lost its claim, or has parked the key of an event.
+ */
+export async function readEventsTogether(
+	session: SqlSession,
+	ranges: readonly [ReadRange, ...ReadRange[]],
+): Promise<readonly ReadEvents[] | undefined> {
+	const range = { ...ranges[0], events: [...new Set(ranges.flatMap(({ events }) => events))] };
+	const isParked = isParkedFor(list(ranges.map(({ reader }) => reader)));
+	const { rows } = await session.query(
+		nextEvents(range, {
+			selected: sql`${columns}, case when ${isParked} then 1 else 0 end as is_parked`,
+			isWanted: sql`1 = 1`,
+			isAllowed: ranges
+				.map(({ reader, claim }) => isClaimed(reader, claim))
+				.reduce((left, right) => sql`${left} and ${right}`),
+		}),
+	);
+	if (rows.length === 0 || rows.some((row) => Number(row.is_parked) === 1)) return undefined;
+	const all = toReadEvents(rows, range);
+	return ranges.map(({ events }) => ({
+		...all,
+		events: all.events.filter(({ event }) => events.includes(lastingAddress(event))),
+	}));
+}
+
+function isParkedFor(readers: Sql): Sql {
+	return sql`exists (
+		select 1 from flotilla_parked where reader in (${readers}) and ordering_key = flotilla_log.ordering_key)`;
+}
+
+/** Selects no row unless `isAllowed`, and one with only the newest position if there is no event. */
+function nextEvents(
+	{ events, after, count, claim }: ReadRange,
+	{ selected, isWanted, isAllowed }: Readonly<Record<'selected' | 'isWanted' | 'isAllowed', Sql>>,
+): Sql {
+	return sql`
+		select newest.position as newest, next.* from
+			(select ${newestPosition} as position) as newest
+			left join (
+				select ${selected} from flotilla_log
+				where position > ${after} and ${isOneOf(events)} and ${mayBeInShare(claim)} and ${isWanted}
+				order by position ${count === eventLimits.readBatchSize ? readAtOnce : sql`limit ${count}`}
+			) as next on 1 = 1
+		where ${isAllowed}
+		order by next.position`;
+}
+
+function toReadEvents(rows: readonly SqlRow[], { after, count, claim }: ReadRange): ReadEvents {
+	const found = rows.filter((row) => row.position !== null).map(toEvent);
+	const last = found.length < count ? Number(rows[0]?.newest) : found.at(-1)?.position;
+	const own = found.filter(({ orderingKey }) => isInShare(claim, orderingKey));
+	return { events: own, isFull: found.length === count, position: Math.max(after, last ?? 0) };
+}
+
+/** Reads the events of one ordering key from `from` to `until`, both included, in order. */
+export async function readEventsOfKey(
+	session: SqlSession,
+	range: {
+		readonly key: string;
+		readonly events: readonly string[];
+		readonly from: number;
+		readonly until: number;
+		readonly count: number;
+	},
+): Promise<readonly StoredEvent[]> {
+	const { rows } = await session.query(sql`
+		select ${columns} from flotilla_log
+		where ordering_key = ${range.key} and position between ${range.from} and ${range.until}
+			and ${isOneOf(range.events)}
+		order by position limit ${range.count}`);
+	return rows.map(toEvent);
+}
+
+/** Reads the first event of each type and schema version that a reader has yet to see, and the next one of each parked key. */
+export async function firstWaiting(
+	session: SqlSession,
+	{ reader, events, after }: Omit<ReadRange, 'count'>,
+): Promise<readonly StoredEvent[]> {
+	const { rows } = await session.query(sql`
+		select ${columns} from flotilla_log where position in (
+			select min(position) from flotilla_log
+			where position > ${after} and ${isOneOf(events)} group by event, schema_version
+			union select (
+				select min(position) from flotilla_log
+				where ordering_key = flotilla_parked.ordering_key and position >= flotilla_parked.position)
+			from flotilla_parked where reader = ${reader})
+		order by position`);
+	return rows.map(toEvent);
+}

@@ -127,14 +127,6 @@ test('a stream expires exactly if an event after its cursor was deleted, also be
 		first(notes, 1, { from: { token: await notes.tokenAt(position) } });
 	assert.equal(await after(2_000_000), 'c');
 	await assert.rejects(after(1_999_999), { code: 'FLOTILLA_POSITION_EXPIRED' });
-
-	// An earlier release deletes events without recording it.
-	await notes.write(['d']);
-	await notes.call(({ tx }) =>
-		tx(async (t) => void (await t.run`delete from flotilla_log where position = 3000000`)),
-	);
-	assert.equal(await after(3_000_000), 'd');
-	await assert.rejects(after(2_000_000), { code: 'FLOTILLA_POSITION_EXPIRED' });
 });
 
 test('a waiting stream ends with its signal, and with its process', async () => {

@@ -118,8 +118,8 @@ function decodePage(fields: Fields): Page {
 		until: whole(fields, 'until'),
 		first: whole(fields, 'first'),
 		head: whole(fields, 'head'),
-		headEpoch: optional(fields, 'headEpoch', text),
-		epochs: fields.epochs === undefined ? undefined : decodeEpochs(fields.epochs),
+		headEpoch: text(fields, 'headEpoch'),
+		epochs: decodeEpochs(fields.epochs),
 	};
 }
 

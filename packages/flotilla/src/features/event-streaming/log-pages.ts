@@ -40,8 +40,8 @@ export interface Page extends LogExtent {
 	readonly events: readonly PageEvent[];
 	/** The log was read up to this position, which may be beyond the last of the events. */
 	readonly until: number;
-	/** The epoch of `head`; `undefined` from an earlier release. */
-	readonly headEpoch: string | undefined;
+	/** The epoch of `head`. */
+	readonly headEpoch: string;
 }
 
 /** Reads the next events in one statement. Their number, their bytes and the scanned rows are all bounded. */

@@ -18,7 +18,7 @@ export const firstEpoch = '';
 /** A position that a reader has reached. */
 export interface Mark {
 	readonly position: number;
-	/** `undefined` if it is unknown: a caller has named a bare position, or the emitter runs an earlier release. */
+	/** `undefined` if a caller has named a bare position. */
 	readonly epoch: string | undefined;
 }
 
@@ -28,13 +28,13 @@ export interface LogExtent {
 	readonly first: number;
 	/** The newest position. */
 	readonly head: number;
-	/** The epochs of that part, in order; `undefined` from an earlier release. */
-	readonly epochs: readonly Epoch[] | undefined;
+	/** The epochs of that part, in order. */
+	readonly epochs: readonly Epoch[];
 }
 
 /** @param position Within the part. */
 export function markAt({ epochs }: Pick<LogExtent, 'epochs'>, position: number): Mark {
-	const epoch = epochs && (epochs.findLast(({ after }) => after < position)?.name ?? firstEpoch);
+	const epoch = epochs.findLast(({ after }) => after < position)?.name ?? firstEpoch;
 	return { position, epoch };
 }
 

@@ -15,9 +15,8 @@ export interface Claim extends Share {
 /** Thrown when another queue has claimed the keys. */
 export class ClaimLost extends Error {}
 
-/** A whole number below 2^31. It is stored, so it must never change. */
+/** A whole number below 2^31. It ignores the tenant of the key. It is stored, so it must never change. */
 export function keyHash(key: string): number {
-	// Without the tenant, so that the keys of earlier releases have stayed in their shares.
 	const hash = fnv1a(givenId(key));
 	// The low bits of FNV-1a depend only on the low bits of each character.
 	return Math.imul(hash ^ (hash >>> 16), 0x45d9f3b) >>> 1;

@@ -8,7 +8,7 @@ import type { Database } from '../../../host/database.ts';
 import { type Share } from '../model/share.ts';
 import { somePending } from '../store/append.ts';
 import { newestPosition } from '../store/log.ts';
-import { mayBeInShare } from '../store/shares.ts';
+import { isRowInShare } from '../store/shares.ts';
 
 /** Notifies the other instances that one has joined or left. */
 const changedMessage = 'deliverers';
@@ -132,6 +132,6 @@ function pollQuery(isMember: Sql, nowMs: number, previous: Poll | undefined): Sq
 function shareHeadSince(previous: Poll | undefined): Sql {
 	if (previous === undefined || previous.share.count === 1) return newestPosition;
 	return sql`coalesce((
-		select position from flotilla_log where position > ${previous.head} and ${mayBeInShare(previous.share)}
+		select position from flotilla_log where position > ${previous.head} and ${isRowInShare(previous.share)}
 		order by position desc limit 1), ${previous.head})`;
 }

@@ -101,9 +101,10 @@ async function backfill(
 		from flotilla_missed as passed where ${isOurs}`);
 	await session.query(
 		setBased(sql`
-		insert into flotilla_parked (reader, ordering_key, position, attempts, next_at_ms, error)
-		select distinct reader, ordering_key, cast(${cursor.position + 1} as bigint), 0, 0, ''
-		from flotilla_missed where ${isOurs}
+		insert into flotilla_parked (reader, ordering_key, key_hash, position, attempts, next_at_ms, error)
+		select distinct reader, ordering_key, (select key_hash from flotilla_log where position = passed.position),
+			cast(${cursor.position + 1} as bigint), 0, 0, ''
+		from flotilla_missed as passed where ${isOurs}
 		on conflict do nothing`),
 	);
 	const [missed, overtaken] = [Number(rows[0]?.missed), Number(rows[0]?.overtaken)];

@@ -1,4 +1,3 @@
-import { lastingAddress } from '../../../context/identity.ts';
 import { sql } from '../../../database/statements/sql.ts';
 import type { SqlSession } from '../../../host/database.ts';
 import { type Reader, type ReaderRow } from '../model/subscriptions.ts';
@@ -21,9 +20,6 @@ interface EventsOfReader {
 	readonly row: ReaderRow;
 	readonly events: readonly string[];
 }
-
-/** How many of the newest events show whether an event is in use. */
-const recentEvents = 10_000;
 
 /**
  * Prepares the log for the subscriptions that a rollout may bring. Runs before the emitter's first transaction.
@@ -112,12 +108,9 @@ async function subscribeInAdvance(
 	{ reader, row, events }: EventsOfReader,
 	nowMs: number,
 ): Promise<void> {
-	// A reader of an earlier release does not say which events it knows. It has done without those in use.
-	const { rows } = await session.query(sql`
-		select distinct event from flotilla_log where position > ${newestPosition} - ${recentEvents}`);
-	const added = events.filter(
-		(event) => !rows.some((used) => lastingAddress(String(used.event)) === event),
-	);
-	const renewals = { ...row.renewals, ...Object.fromEntries(added.map((event) => [event, nowMs])) };
+	const renewals = {
+		...row.renewals,
+		...Object.fromEntries(events.map((event) => [event, nowMs])),
+	};
 	await saveSubscriptions(session, reader, { ...row, renewals });
 }

@@ -1,4 +1,5 @@
 import type { Migration, PlatformMigration } from '../../../database/migrations/migration.ts';
+import { completingMigrations } from './completing-migrations.ts';
 import { epochsMigration } from './epoch-table.ts';
 import { identityMigration } from './identity-migration.ts';
 import { tenantsMigration } from './tenants-migration.ts';
@@ -216,7 +217,7 @@ create table flotilla_shares (
 
 /**
  * Positions are assigned in the committing transaction, and instances share the delivery: see `append.ts` and
- * `shares.ts`. `key_hash` is null in earlier rows. `flotilla_turn` has no rows: groups of transactions lock it.
+ * `shares.ts`. `flotilla_turn` has no rows: groups of transactions lock it.
  *
  * On PostgreSQL, earlier versions would number the log differently. One that runs renews the lease `delivery` every
  * second, which rejects the migration. One that is paused fails at the constraint.
@@ -277,4 +278,5 @@ export const messagingMigrations: readonly Migration[] = [
 	epochsMigration,
 	identityMigration,
 	tenantsMigration,
+	...completingMigrations,
 ];

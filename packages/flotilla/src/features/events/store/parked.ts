@@ -5,7 +5,7 @@ import { type StoredEvent } from '../model/event.ts';
 import { neverMs, type ParkedKey } from '../model/parked-key.ts';
 import { keyHash, type Share } from '../model/share.ts';
 import { columns, isOneOf, toEvent } from './log.ts';
-import { mayBeInShare } from './shares.ts';
+import { isRowInShare } from './shares.ts';
 import { readEventsOfKey } from './unread-events.ts';
 
 /** Parks a key, or records another failure of a parked one, unless an operator has discarded that event by now. */
@@ -19,11 +19,11 @@ export async function parkKey(
 		values (${reader}, ${key}, ${keyHash(key)}, ${position}, ${attempts}, ${nextAtMs}, ${error})
 		on conflict (reader, ordering_key) do update set
 			position = excluded.position, attempts = excluded.attempts, next_at_ms = excluded.next_at_ms,
-			error = excluded.error, key_hash = excluded.key_hash
+			error = excluded.error
 		where excluded.position >= flotilla_parked.position`);
 }
 
-/** Lists the parked keys of a reader in the order in which they are due. Some may be outside the share: see `mayBeInShare`. */
+/** Lists the parked keys of a reader in the order in which they are due. */
 export async function listParked(
 	session: SqlSession,
 	reader: string,
@@ -32,7 +32,7 @@ export async function listParked(
 ): Promise<readonly ParkedKey[]> {
 	const { rows } = await session.query(sql`
 		select ordering_key, position, attempts, next_at_ms, error from flotilla_parked
-		where reader = ${reader} and ${mayBeInShare(share)} order by next_at_ms, ordering_key limit ${count}`);
+		where reader = ${reader} and ${isRowInShare(share)} order by next_at_ms, ordering_key limit ${count}`);
 	return rows.map(toParkedKey);
 }
 
@@ -105,7 +105,7 @@ interface Backlog {
 	readonly waiting: number;
 	/** The time when the oldest of them was emitted; `undefined` when none waits. */
 	readonly oldestAtMs: number | undefined;
-	/** Its parked keys: with another attempt, waiting for an operator, or without a failure. */
+	/** The number of its parked keys in each state. */
 	readonly keys: Readonly<Record<'retrying' | 'failed' | 'backlogged', number>>;
 }
 

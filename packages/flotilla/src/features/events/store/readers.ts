@@ -55,7 +55,7 @@ export async function lockReader(
 	return {
 		position: Number(row.position),
 		renewals,
-		known: row.known_events === null ? Object.keys(renewals) : JSON.parse(String(row.known_events)),
+		known: JSON.parse(String(row.known_events ?? '[]')),
 		cursorEvents: JSON.parse(String(row.cursor_events ?? '[]')),
 		retry: row.retry === null ? undefined : String(row.retry),
 	};
@@ -145,7 +145,7 @@ export async function subscribedInAdvance(
 	const { rows } = await session.query(
 		sql`select known_events from flotilla_readers where reader = ${reader}`,
 	);
-	const known: readonly string[] = JSON.parse(String(rows[0]?.known_events ?? 'null')) ?? events;
+	const known: readonly string[] = JSON.parse(String(rows[0]?.known_events ?? '[]'));
 	return events.filter((event) => !known.includes(event));
 }
 

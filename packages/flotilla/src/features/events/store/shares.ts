@@ -13,10 +13,10 @@ import { type Claim, ClaimLost, type Share } from '../model/share.ts';
 
 const always = sql`1 = 1`;
 
-/** A condition on the column `key_hash`. It also passes the rows of earlier releases, which need `isInShare`. */
-export function mayBeInShare(share: Share | undefined): Sql {
+/** `isInShare` as a condition on the column `key_hash`. */
+export function isRowInShare(share: Share | undefined): Sql {
 	if (share === undefined || share.count === 1) return always;
-	return sql`(key_hash is null or key_hash % ${share.count} = ${share.index})`;
+	return sql`key_hash % ${share.count} = ${share.index}`;
 }
 
 /** A condition that holds until another queue takes over. */

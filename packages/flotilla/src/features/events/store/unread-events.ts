@@ -3,9 +3,9 @@ import { list, type Sql, sql } from '../../../database/statements/sql.ts';
 import type { SqlRow, SqlSession } from '../../../host/database.ts';
 import { eventLimits } from '../limits.ts';
 import type { StoredEvent } from '../model/event.ts';
-import { type Claim, ClaimLost, isInShare } from '../model/share.ts';
+import { type Claim, ClaimLost } from '../model/share.ts';
 import { columns, isOneOf, limitTo, newestPosition, toEvent } from './log.ts';
-import { isClaimed, mayBeInShare } from './shares.ts';
+import { isClaimed, isRowInShare } from './shares.ts';
 
 const readAtOnce = limitTo(eventLimits.readBatchSize);
 
@@ -89,18 +89,17 @@ function nextEvents(
 			(select ${newestPosition} as position) as newest
 			left join (
 				select ${selected} from flotilla_log
-				where position > ${after} and ${isOneOf(events)} and ${mayBeInShare(claim)} and ${isWanted}
+				where position > ${after} and ${isOneOf(events)} and ${isRowInShare(claim)} and ${isWanted}
 				order by position ${count === eventLimits.readBatchSize ? readAtOnce : sql`limit ${count}`}
 			) as next on 1 = 1
 		where ${isAllowed}
 		order by next.position`;
 }
 
-function toReadEvents(rows: readonly SqlRow[], { after, count, claim }: ReadRange): ReadEvents {
+function toReadEvents(rows: readonly SqlRow[], { after, count }: ReadRange): ReadEvents {
 	const found = rows.filter((row) => row.position !== null).map(toEvent);
 	const last = found.length < count ? Number(rows[0]?.newest) : found.at(-1)?.position;
-	const own = found.filter(({ orderingKey }) => isInShare(claim, orderingKey));
-	return { events: own, isFull: found.length === count, position: Math.max(after, last ?? 0) };
+	return { events: found, isFull: found.length === count, position: Math.max(after, last ?? 0) };
 }
 
 /** Reads the events of one ordering key from `from` to `until`, both included, in order. */

@@ -1,0 +1,4 @@
+import { nodeHost } from 'flotilla/engine';
+import { testEarlierEventLog } from './testing-event-log.ts';
+
+testEarlierEventLog('SQLite', () => nodeHost().databases);

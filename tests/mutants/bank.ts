@@ -202,8 +202,13 @@ export const bank: readonly Mutant[] = [
 	{
 		name: 'failed delivery dropped',
 		story: 'An event that cannot be delivered is logged, and the next one has its turn.',
-		file: 'packages/flotilla/src/features/events/runner/reader-queue.ts',
-		changes: [['			this.#failed(queue, event, error);', '			this.#delivered(queue, event);']],
+		file: 'packages/flotilla/src/features/events/runner/deliveries.ts',
+		changes: [
+			[
+				'this.#outcomes.failed(queue, this.#failureOf(queue, event, error));',
+				'this.#outcomes.delivered(queue);',
+			],
+		],
 		simulations: [transfers],
 	},
 	{
@@ -367,7 +372,7 @@ export const bank: readonly Mutant[] = [
 	{
 		name: 'order per key broken',
 		story: 'Each event gets its own queue, so that a slow one does not delay the next.',
-		file: 'packages/flotilla/src/features/events/runner/reader-queue.ts',
+		file: 'packages/flotilla/src/features/events/model/key-queues.ts',
 		changes: [
 			[
 				'const queue = this.#queues.get(event.orderingKey);',
@@ -380,7 +385,7 @@ export const bank: readonly Mutant[] = [
 		name: 'failed key overtaken',
 		story: 'A failed key has left the memory, so its next event begins a new queue like any other.',
 		file: 'packages/flotilla/src/features/events/runner/reader-queue.ts',
-		changes: [[' || this.#mayHaveParked) return false;', ') return false;']],
+		changes: [[' || this.mayHaveParked) return false;', ') return false;']],
 		simulations: [parkedKeys],
 	},
 	{

@@ -15,7 +15,7 @@ export const rewindBugs: readonly Mutant[] = [
 	{
 		name: 'rewind: reader saves a lost position',
 		story: 'Its claim is still stored, so a reader may save its cursor before it starts again.',
-		file: `${directory}/events/runner/reader-queue.ts`,
+		file: `${directory}/events/runner/reader-cursor.ts`,
 		changes: [['continuity?.breaks !== this.#breaks', 'continuity?.breaks === -1 && this.#breaks']],
 		simulations,
 	},

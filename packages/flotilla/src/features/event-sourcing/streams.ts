@@ -3,7 +3,7 @@ import { batched, forKey, rowSource } from '../../database/rows/batched-rows.ts'
 import { issue } from '../../database/session/issue.ts';
 import { sql } from '../../database/statements/sql.ts';
 import type { BatchKind, SqlRow, SqlSession } from '../../host/database.ts';
-import { type StoredEvent, type StreamEvent } from '../events/model/event.ts';
+import type { StoredEvent, StreamEvent } from '../events/model/event.ts';
 import { columns, toEvent } from '../events/store/log.ts';
 import { aggregateLimits } from './limits.ts';
 

@@ -7,7 +7,7 @@ import type { SqlSession } from '../../host/database.ts';
 import type { Service } from '../../service/service.ts';
 import { eventLimits } from '../events/limits.ts';
 import type { LogExtent } from '../events/model/epochs.ts';
-import { type StoredEvent } from '../events/model/event.ts';
+import type { StoredEvent } from '../events/model/event.ts';
 import { epochAt, epochsBetween, toEpochs } from '../events/store/epoch-table.ts';
 import { columns, newestPosition, toEvent } from '../events/store/log.ts';
 import { deletedUntil } from '../events/store/log-deletion.ts';

@@ -28,7 +28,7 @@ import {
 	type SubscribeMessage,
 } from './model/event-messages.ts';
 import { checkStillServed, subscriptionFor } from './model/major-versions.ts';
-import { type Subscription as ReaderSubscription } from './model/subscriptions.ts';
+import type { Subscription as ReaderSubscription } from './model/subscriptions.ts';
 import { Announcements } from './runner/announcements.ts';
 import { Broadcaster } from './runner/broadcaster.ts';
 import { convertingFor } from './runner/converting-subscriber.ts';
@@ -36,7 +36,7 @@ import { Emitter } from './runner/emitter.ts';
 import { revealingTo } from './runner/erasing-subscriber.ts';
 import { live } from './runner/live.ts';
 import { LogDispatcher } from './runner/log-dispatcher.ts';
-import type { Subscriber } from './runner/reader-queue.ts';
+import type { Subscriber } from './runner/reader-parts.ts';
 import { checkSchemaVersions } from './runner/schema-versions.ts';
 import { type Subscription, subscriptionsOf } from './runner/subscriber.ts';
 import { findUnreadable } from './runner/unreadable-events.ts';

@@ -1,7 +1,7 @@
 import type { Clock } from '../../host/clock.ts';
 import type { Database } from '../../host/database.ts';
 import { ChangeSignal } from '../events/runner/change-signal.ts';
-import { type Watcher } from '../events/runner/watcher.ts';
+import type { Watcher } from '../events/runner/watcher.ts';
 
 const messages = { moved: 'view moved', awaited: 'view awaited' } as const;
 

@@ -4,8 +4,8 @@ import { ManualClock } from '../../../call/testing-manual-clock.ts';
 import { isFlotillaError } from '../../../errors/flotilla-error.ts';
 import { nodeHost } from '../../../node/node-host.ts';
 import { Telemetry } from '../../../telemetry/telemetry.ts';
-import { Announcements } from './announcements.ts';
 import { eventLimits } from '../limits.ts';
+import { Announcements } from './announcements.ts';
 
 function open(notify: (emitter: string) => Promise<void>) {
 	const clock = new ManualClock();

@@ -2,8 +2,8 @@ import { FlotillaError, isFlotillaError } from '../../../errors/flotilla-error.t
 import { BackgroundTask } from '../../../host/background-task.ts';
 import type { Host } from '../../../host/host.ts';
 import type { Telemetry } from '../../../telemetry/telemetry.ts';
-import type { SubscribeMessage } from '../model/event-messages.ts';
 import { eventLimits } from '../limits.ts';
+import type { SubscribeMessage } from '../model/event-messages.ts';
 
 export interface AnnouncementsParts {
 	readonly host: Host;

@@ -12,7 +12,7 @@ import type { LogEvent } from '../model/event.ts';
 import { encodeEvent } from '../model/event-messages.ts';
 import { inVersion, isIn } from '../model/major-versions.ts';
 import { readersMessage } from '../model/notifications.ts';
-import { type Reader } from '../model/subscriptions.ts';
+import type { Reader } from '../model/subscriptions.ts';
 import { listReaders } from '../store/readers.ts';
 
 export interface BroadcasterParts {

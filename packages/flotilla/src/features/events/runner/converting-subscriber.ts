@@ -1,5 +1,5 @@
 import { type Emitting, inVersion, isIn } from '../model/major-versions.ts';
-import type { Subscriber } from './reader-queue.ts';
+import type { Subscriber } from './reader-parts.ts';
 
 /** Gives a subscriber each event in the major version that it has. @param versionOf See `Reader.emitterVersion`. */
 export function convertingFor(

@@ -5,7 +5,7 @@ import { type Sql, sql } from '../../../database/statements/sql.ts';
 import { BackgroundTask } from '../../../host/background-task.ts';
 import type { Clock } from '../../../host/clock.ts';
 import type { Database } from '../../../host/database.ts';
-import { type Share } from '../model/share.ts';
+import type { Share } from '../model/share.ts';
 import { somePending } from '../store/append.ts';
 import { newestPosition } from '../store/log.ts';
 import { isRowInShare } from '../store/shares.ts';

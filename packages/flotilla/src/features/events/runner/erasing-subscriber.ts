@@ -8,7 +8,7 @@ import { redacted, splitPersonal } from '../model/personal-fields.ts';
 import { hasErasure, recordErasure } from '../store/erasures.ts';
 import { revealPersonal } from '../store/secrets.ts';
 import { type LogWriter, logOf } from './log-writer.ts';
-import type { Subscriber } from './reader-queue.ts';
+import type { Subscriber } from './reader-parts.ts';
 
 /** Decrypts personal fields again for each attempt, so that a waiting event loses them with an erasure. */
 export function revealingTo(

@@ -9,18 +9,19 @@ import type { Limits } from '../../../limits.ts';
 import type { Telemetry } from '../../../telemetry/telemetry.ts';
 import type { AttemptLog } from '../../../work/attempt-log.ts';
 import { eventLimits } from '../limits.ts';
-import { type StoredEvent } from '../model/event.ts';
+import type { StoredEvent } from '../model/event.ts';
 import { commitMessageOf } from '../model/notifications.ts';
 import type { Claim } from '../model/share.ts';
 import { isSameShare } from '../model/share.ts';
-import { type Reader } from '../model/subscriptions.ts';
+import type { Reader } from '../model/subscriptions.ts';
 import { hasPending, isLogEmpty, numberPending } from '../store/append.ts';
 import { alignCursor, type Backfill } from '../store/backfill.ts';
 import { listReaders } from '../store/readers.ts';
 import { Deliverers, type Poll } from './deliverers.ts';
 import type { LogEpochs } from './log-epochs.ts';
 import { LogReads } from './log-reads.ts';
-import { ReaderQueue, type Subscriber } from './reader-queue.ts';
+import type { Subscriber } from './reader-parts.ts';
+import { ReaderQueue } from './reader-queue.ts';
 import { Retention } from './retention.ts';
 
 export interface LogDispatcherParts {

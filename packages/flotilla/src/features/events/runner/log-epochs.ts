@@ -2,7 +2,7 @@ import { singleStatement } from '../../../database/session/single-statement.ts';
 import type { Database, SqlSession } from '../../../host/database.ts';
 import type { Host } from '../../../host/host.ts';
 import type { Telemetry } from '../../../telemetry/telemetry.ts';
-import { type StoredEvent } from '../model/event.ts';
+import type { StoredEvent } from '../model/event.ts';
 import { lockingAtEnd } from '../store/append.ts';
 import { epochInsert } from '../store/epoch-table.ts';
 import { newestPosition } from '../store/log.ts';

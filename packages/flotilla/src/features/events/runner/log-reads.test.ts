@@ -12,7 +12,7 @@ import { alignCursor } from '../store/backfill.ts';
 import { messagingMigrations } from '../store/migrations.ts';
 import { parkKey } from '../store/parked.ts';
 import { renewReader } from '../store/readers.ts';
-import { type ReadEvents, type ReadRange } from '../store/unread-events.ts';
+import type { ReadEvents, ReadRange } from '../store/unread-events.ts';
 import { LogReads } from './log-reads.ts';
 
 const [placed, paid, shipped] = ['orders@1/placed', 'orders@1/paid', 'orders@1/shipped'] as const;

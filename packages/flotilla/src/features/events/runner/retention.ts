@@ -5,7 +5,7 @@ import type { Database } from '../../../host/database.ts';
 import type { Limits } from '../../../limits.ts';
 import type { Telemetry } from '../../../telemetry/telemetry.ts';
 import { eventLimits } from '../limits.ts';
-import { type Reader } from '../model/subscriptions.ts';
+import type { Reader } from '../model/subscriptions.ts';
 import { deleteOldEvents } from '../store/log-deletion.ts';
 import { dropReader, listReaders } from '../store/readers.ts';
 import { expireStartPoints } from '../store/start-points.ts';

@@ -30,7 +30,7 @@ import { splitPersonal } from '../model/personal-fields.ts';
 import { inCurrentVersion, readData } from '../model/stored-data.ts';
 import { countLost } from './broadcaster.ts';
 import { respectingErasure } from './erasing-subscriber.ts';
-import type { Subscriber } from './reader-queue.ts';
+import type { Subscriber } from './reader-parts.ts';
 
 export interface SubscriptionParts {
 	readonly service: Service;

@@ -13,7 +13,7 @@ import { issue } from '../../../database/session/issue.ts';
 import { type Sql, sql } from '../../../database/statements/sql.ts';
 import type { BatchKind, Dialect, SqlSession } from '../../../host/database.ts';
 import { eventLimits } from '../limits.ts';
-import { type LogEvent, type StoredEvent, type StreamEvent } from '../model/event.ts';
+import type { LogEvent, StoredEvent, StreamEvent } from '../model/event.ts';
 import { keyHash } from '../model/share.ts';
 import { columns, limitTo, newestPosition, toEvent } from './log.ts';
 

@@ -4,7 +4,7 @@
 import { setBased } from '../../../database/statements/set-based.ts';
 import { sql } from '../../../database/statements/sql.ts';
 import type { SqlSession } from '../../../host/database.ts';
-import { type Claim } from '../model/share.ts';
+import type { Claim } from '../model/share.ts';
 import { isOneOf, newestPosition } from './log.ts';
 import { lockReader } from './readers.ts';
 import { claimShare } from './shares.ts';

@@ -1,6 +1,6 @@
 import { sql } from '../../../database/statements/sql.ts';
 import type { SqlSession } from '../../../host/database.ts';
-import { type Reader, type ReaderRow } from '../model/subscriptions.ts';
+import type { Reader, ReaderRow } from '../model/subscriptions.ts';
 import { newestPosition } from './log.ts';
 import { declareReaders, listReaders, lockReader, saveSubscriptions } from './readers.ts';
 import { addStartPoints, eventsWithStartPoint, markStart } from './start-points.ts';

@@ -3,7 +3,7 @@ import type { StoreFilter } from '../../../admin/failed-work-store.ts';
 import type { Listing, Pager } from '../../../admin/page.ts';
 import { type Sql, sql } from '../../../database/statements/sql.ts';
 import type { SqlSession } from '../../../host/database.ts';
-import { type StoredEvent } from '../model/event.ts';
+import type { StoredEvent } from '../model/event.ts';
 import { failedEventId, neverMs, parseFailedEventId } from '../model/parked-key.ts';
 import { isOneOf } from './log.ts';
 import { type KeyOfReader, readParked, removeMissed } from './parked.ts';

@@ -8,7 +8,7 @@ import { sql } from '../../../database/statements/sql.ts';
 import type { Database } from '../../../host/database.ts';
 import { nodeHost } from '../../../node/node-host.ts';
 import { eventLimits } from '../limits.ts';
-import { type Subscription } from '../model/subscriptions.ts';
+import type { Subscription } from '../model/subscriptions.ts';
 import { appendEvents, numberPending } from './append.ts';
 import { deleteOldEvents } from './log-deletion.ts';
 import { messagingMigrations } from './migrations.ts';

@@ -1,7 +1,8 @@
 import { setBased } from '../../../database/statements/set-based.ts';
 import { list, type Sql, sql } from '../../../database/statements/sql.ts';
 import type { SqlRow, SqlSession } from '../../../host/database.ts';
-import { type StoredEvent } from '../model/event.ts';
+import type { StoredEvent } from '../model/event.ts';
+import type { ParkedState } from '../model/key-life.ts';
 import { neverMs, type ParkedKey } from '../model/parked-key.ts';
 import { keyHash, type Share } from '../model/share.ts';
 import { columns, isOneOf, toEvent } from './log.ts';
@@ -106,7 +107,7 @@ interface Backlog {
 	/** The time when the oldest of them was emitted; `undefined` when none waits. */
 	readonly oldestAtMs: number | undefined;
 	/** The number of its parked keys in each state. */
-	readonly keys: Readonly<Record<'retrying' | 'failed' | 'backlogged', number>>;
+	readonly keys: Readonly<Record<ParkedState, number>>;
 }
 
 export async function countBacklog(

@@ -1,0 +1,65 @@
+import type { Gauge } from '../../../telemetry/series.ts';
+import { eventLimits } from '../limits.ts';
+import type { Progress } from '../model/progress.ts';
+import { countBacklog } from '../store/parked.ts';
+import type { ReaderParts } from './reader-parts.ts';
+
+/** The metrics of the work that waits for one subscriber. */
+export class BacklogGauges {
+	readonly #parts: ReaderParts;
+	readonly #gauges: Readonly<Record<'waiting' | 'age' | 'retrying' | 'failed', Gauge>>;
+	/** The time of the last count, on the monotonic clock. */
+	#countedMs: number;
+
+	constructor(parts: ReaderParts) {
+		this.#parts = parts;
+		const { metrics } = parts.telemetry;
+		const labels = {
+			'messaging.destination.name': parts.database.name,
+			'messaging.consumer.group.name': parts.subscriber.service,
+		};
+		const help = 'Keys whose last delivery to a subscriber has failed.';
+		const keys = (state: string) =>
+			metrics.gauge('flotilla.events.failing_keys', help, { ...labels, state });
+		this.#gauges = {
+			waiting: metrics.gauge(
+				'flotilla.events.waiting',
+				'Events that a subscriber has yet to see.',
+				labels,
+			),
+			age: metrics.gauge(
+				'flotilla.events.oldest_age[s]',
+				'How long the first of them has been waiting.',
+				labels,
+			),
+			retrying: keys('retrying'),
+			failed: keys('failed'),
+		};
+		// An empty log has nothing to count.
+		this.#countedMs = parts.head === 0 ? parts.clock.monotonicMs() : Number.NEGATIVE_INFINITY;
+	}
+
+	/** Counts only at intervals, because counting many events is slow. */
+	async updateIfDue(progress: Progress): Promise<void> {
+		const { clock, database, subscriber, events } = this.#parts;
+		const nowMs = clock.monotonicMs();
+		if (nowMs - this.#countedMs < eventLimits.countIntervalMs) return;
+		this.#countedMs = nowMs;
+		const { waiting, oldestAtMs, keys } = await database.snapshot(
+			(session) =>
+				countBacklog(session, { reader: subscriber.service, events, position: progress.position }),
+			'read-committed',
+		);
+		const gauges = this.#gauges;
+		gauges.waiting.value = waiting;
+		gauges.age.value =
+			oldestAtMs === undefined ? 0 : Math.max(0, (clock.wallMs() - oldestAtMs) / 1_000);
+		gauges.retrying.value = keys.retrying;
+		gauges.failed.value = keys.failed;
+	}
+
+	/** Another instance may deliver from now on, and the last count would keep an alert firing. */
+	clear(): void {
+		for (const gauge of Object.values(this.#gauges)) gauge.value = 0;
+	}
+}

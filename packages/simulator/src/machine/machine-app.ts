@@ -46,7 +46,10 @@ export async function start(app: MachineApp): Promise<Fleet> {
 	const databases =
 		app.group &&
 		((await own(replicationUrl)) as typeof import('flotilla/replication')).replicated(app.group);
-	const engine = (await own(internalUrl)) as unknown as OwnEngine;
+	const engine: OwnEngine = {
+		...((await own(engineUrl)) as typeof import('flotilla/engine')),
+		...((await own(internalUrl)) as typeof import('flotilla/internal')),
+	};
 	const host = hostWith(engine);
 	const loaded = appOf(appUrl, await loadApp(appUrl, incarnation, load));
 	return run(watched(withSimulatedApis(loaded), engine), {
@@ -78,6 +81,7 @@ function watchedGroup(group: Replicated, watch: MachineApp['watchDatabases']): R
 
 const runUrl = import.meta.resolve('flotilla/run');
 const replicationUrl = import.meta.resolve('flotilla/replication');
+const engineUrl = import.meta.resolve('flotilla/engine');
 const internalUrl = import.meta.resolve('flotilla/internal');
 
 /** Loads an app to read its list of services, without running it. */

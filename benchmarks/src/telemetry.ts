@@ -80,5 +80,5 @@ export const bench: Bench = {
 		},
 	],
 	packages: ['flotilla', '@flotilla/opentelemetry'],
-	otherVersions: async () => peerVersions('opentelemetry', ['@opentelemetry/sdk-trace-base']),
+	otherVersions: async () => peerVersions('opentelemetry', ['@opentelemetry/sdk-trace']),
 };

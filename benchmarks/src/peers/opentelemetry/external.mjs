@@ -6,12 +6,12 @@ import { OTLPTraceExporter } from '@opentelemetry/exporter-trace-otlp-http';
 import { detectResources, envDetector } from '@opentelemetry/resources';
 import { BatchLogRecordProcessor, LoggerProvider } from '@opentelemetry/sdk-logs';
 import { MeterProvider, PeriodicExportingMetricReader } from '@opentelemetry/sdk-metrics';
-import { BasicTracerProvider, BatchSpanProcessor } from '@opentelemetry/sdk-trace-base';
+import { BatchSpanProcessor, TracerProvider } from '@opentelemetry/sdk-trace';
 
 const resource = detectResources({ detectors: [envDetector] });
-const traces = new BasicTracerProvider({
+const traces = new TracerProvider({
 	resource,
-	spanProcessors: [new BatchSpanProcessor(new OTLPTraceExporter())],
+	spanProcessors: [new BatchSpanProcessor({ exporter: new OTLPTraceExporter() })],
 });
 const logs = new LoggerProvider({
 	resource,

@@ -1,5 +1,5 @@
 import { SpanKind } from '@opentelemetry/api';
-import { BasicTracerProvider } from '@opentelemetry/sdk-trace-base';
+import { TracerProvider } from '@opentelemetry/sdk-trace';
 
 /** The SDK at its cheapest: no context manager, and a processor that only counts. */
 export function recorder(name, attributes) {
@@ -10,7 +10,7 @@ export function recorder(name, attributes) {
 		async forceFlush() {},
 		async shutdown() {},
 	};
-	const tracer = new BasicTracerProvider({ spanProcessors: [counter] }).getTracer('bench');
+	const tracer = new TracerProvider({ spanProcessors: [counter] }).getTracer('bench');
 	return {
 		record: () => tracer.startSpan(name, { kind: SpanKind.SERVER, attributes }).end(),
 		count: () => count,

@@ -71,7 +71,7 @@ export const groupBugs: readonly Mutant[] = [
 	{
 		name: 'shares: a poll skips the events before the previous poll',
 		story: 'The previous poll has made the queue read them.',
-		file: `${events}/runner/deliverers.ts`,
+		file: `${events}/store/delivery-poll.ts`,
 		changes: [['limit 1), ', 'limit 1), 0 * ']],
 		simulations: ['a backlog that exceeds the memory reaches a subscriber that was down'],
 	},

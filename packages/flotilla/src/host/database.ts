@@ -114,7 +114,7 @@ export interface Database {
 }
 
 /**
- * Who else can change a database, and whose clock counts. Code that depends on the engine asks for the kind. An optional member
+ * The kind decides which processes can change a database, and which clock counts. Code that depends on the engine asks for it. An optional member
  * of `Database` says only whether that member can be used.
  *
  * - `embedded`: only this process has it open, and it has the clock of this process.

@@ -4,8 +4,8 @@ import { BackgroundTask } from '../../host/background-task.ts';
 import type { Cryptography } from '../../host/cryptography.ts';
 import type { Database, SqlSession } from '../../host/database.ts';
 import type { FeatureParts } from '../../service/feature.ts';
-import { hasPending } from '../events/store/append.ts';
 import { eventLimits } from '../events/limits.ts';
+import { hasPending } from '../events/store/append.ts';
 import { type ChainHead, extended, toChainHead } from './hash-chain.ts';
 import { aggregateLimits } from './limits.ts';
 

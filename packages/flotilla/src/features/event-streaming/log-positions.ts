@@ -1,8 +1,8 @@
 import { sql } from '../../database/statements/sql.ts';
 import type { SqlSession } from '../../host/database.ts';
-import { epochAt } from '../events/store/epoch-table.ts';
-import type { Mark } from '../events/model/epochs.ts';
 import { eventLimits } from '../events/limits.ts';
+import type { Mark } from '../events/model/epochs.ts';
+import { epochAt } from '../events/store/epoch-table.ts';
 import { streamingLimits } from './limits.ts';
 
 /** The end of a log. Its position is 0 in an empty one. */

@@ -1,14 +1,11 @@
 import { type Grant, readGrants } from '../../../database/leases/lease-table.ts';
 import { Membership } from '../../../database/leases/membership.ts';
 import { databaseLimits } from '../../../database/limits.ts';
-import { type Sql, sql } from '../../../database/statements/sql.ts';
 import { BackgroundTask } from '../../../host/background-task.ts';
 import type { Clock } from '../../../host/clock.ts';
 import type { Database } from '../../../host/database.ts';
 import type { Share } from '../model/share.ts';
-import { somePending } from '../store/append.ts';
-import { newestPosition } from '../store/log.ts';
-import { isRowInShare } from '../store/shares.ts';
+import { pollQuery } from '../store/delivery-poll.ts';
 
 /** Notifies the other instances that one has joined or left. */
 const changedMessage = 'deliverers';
@@ -115,23 +112,4 @@ export class Deliverers {
 		this.#parts.database.notify(changedMessage);
 		this.#task.wake();
 	}
-}
-
-function pollQuery(isMember: Sql, nowMs: number, previous: Poll | undefined): Sql {
-	const hasWork = sql`
-		exists (select 1 from flotilla_readers where events <> '{}' and position < ${newestPosition})
-		or exists (select 1 from flotilla_readers join flotilla_parked using (reader) where next_at_ms <= ${nowMs})`;
-	return sql`
-		select name, holder, renewal, ${newestPosition} as head, ${shareHeadSince(previous)} as share_head,
-			case when ${hasWork} then 1 else 0 end as has_work,
-			case when ${somePending} then 1 else 0 end as has_pending
-		from flotilla_leases where ${isMember} order by name`;
-}
-
-/** Searches backwards, and only among the events since the previous poll. */
-function shareHeadSince(previous: Poll | undefined): Sql {
-	if (previous === undefined || previous.share.count === 1) return newestPosition;
-	return sql`coalesce((
-		select position from flotilla_log where position > ${previous.head} and ${isRowInShare(previous.share)}
-		order by position desc limit 1), ${previous.head})`;
 }

@@ -1,4 +1,4 @@
-// The steps of sagas that share a commit on PostgreSQL each check their owner, without a round trip each.
+// The steps of sagas that share a commit on PostgreSQL each check their worker, without a round trip each.
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { test } from 'node:test';
@@ -13,7 +13,7 @@ import { databasesOn } from '../topologies/calls/testing-processes.ts';
 const url = process.env.FLOTILLA_POSTGRES_URL ?? '';
 const skip = url === '' && 'FLOTILLA_POSTGRES_URL is not set';
 
-const claims = Array.from({ length: 32 }, (_, n) => ({ id: `${n + 1}`, owner: 'here', epoch: 2 }));
+const claims = Array.from({ length: 32 }, (_, n) => ({ id: `${n + 1}`, worker: 'here', epoch: 2 }));
 type Claim = (typeof claims)[number];
 
 async function open(opened: AsyncDisposableStack) {
@@ -34,8 +34,8 @@ async function open(opened: AsyncDisposableStack) {
 
 function sagas(first: number, last: number): string {
 	return `
-		insert into flotilla_sagas (id, operation, input, context, depth, idempotency_key, state, outcome, owner, epoch,
-			wake_at_ms, attempts, bugs, error, began_at_ms, changed_at_ms)
+		insert into flotilla_sagas (id, operation, input, context, depth, idempotency_key, state, outcome, worker, epoch,
+			wake_at_ms, failed_attempts, counted_attempts, error, began_at_ms, changed_at_ms)
 		select n, '', '', '{}', 0, '', 'running', '', 'here', 2, 0, 0, 0, '', 0, 0 from generate_series(${first}, ${last}) as n`;
 }
 
@@ -57,9 +57,9 @@ test('concurrent steps take fewer round trips than there are steps', { skip }, a
 });
 
 const losses: Readonly<Record<string, Claim>> = {
-	'has another owner': { id: '1', owner: 'elsewhere', epoch: 2 },
-	'has a later epoch': { id: '1', owner: 'here', epoch: 1 },
-	'was deleted': { id: 'deleted', owner: 'here', epoch: 2 },
+	'has another owner': { id: '1', worker: 'elsewhere', epoch: 2 },
+	'has a later epoch': { id: '1', worker: 'here', epoch: 1 },
+	'was deleted': { id: 'deleted', worker: 'here', epoch: 2 },
 };
 
 for (const [loss, lost] of Object.entries(losses)) {

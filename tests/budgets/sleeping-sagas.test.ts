@@ -14,9 +14,9 @@ test('sleeping sagas are read only for their count, and the more there are, the 
 	using database = new DatabaseSync(join(replay.directory, 'data', 'flows.sqlite'));
 	database.exec(`
 		with recursive numbers (n) as (select 1 union all select n + 1 from numbers where n < ${SLEEPING})
-		insert into flotilla_sagas (id, operation, input, context, depth, idempotency_key, state, outcome, owner,
-			epoch, wake_at_ms, attempts, bugs, error, began_at_ms, changed_at_ms)
-		select 'sleeper-' || n, 'flows@1/run', '{"code":"nap"}', '{}', 0, '', 'sleeping', '', '', 1, 9e15, 0, 0, '', 0, 0 from numbers`);
+		insert into flotilla_sagas (id, operation, input, context, depth, idempotency_key, state, outcome, worker,
+			epoch, wake_at_ms, failed_attempts, counted_attempts, error, began_at_ms, changed_at_ms)
+		select 'sleeper-' || n, 'flows@1/run', '{"code":"nap"}', '{}', 0, '', 'waiting', '', '', 1, 9e15, 0, 0, '', 0, 0 from numbers`);
 
 	const texts: string[] = [];
 	for (const name of ['run', 'all'] as const) {
@@ -35,7 +35,7 @@ test('sleeping sagas are read only for their count, and the more there are, the 
 	const countsOf = (states: string): number =>
 		texts.filter((text) => text.includes(`state in (${states}) group by`)).length;
 	// The other sagas are counted every 10 seconds. The service without any counts nothing.
-	const [awake, asleep] = ["'running', 'undoing', 'blocked'", "'sleeping', 'expected'"].map(
+	const [awake, asleep] = ["'running', 'compensating', 'failed'", "'waiting', 'expected'"].map(
 		countsOf,
 	);
 	assert.ok(Number(awake) > 20 && Number(awake) <= 35, `${awake} counts`);

@@ -279,8 +279,8 @@ export const bank: readonly Mutant[] = [
 		name: 'owner that does not know it',
 		story:
 			'Who takes a saga over runs it, so nobody needs to look for the sagas of living instances.',
-		file: 'packages/flotilla/src/features/sagas/runner/resume.ts',
-		changes: [['living.filter((one) => one !== owner)', 'living']],
+		file: 'packages/flotilla/src/work/workers.ts',
+		changes: [['{column} <> $', "{column} <> '' and '' <> $"]],
 		simulations: [busyCruises],
 	},
 	{
@@ -322,8 +322,8 @@ export const bank: readonly Mutant[] = [
 		story: 'An instance runs only sagas that it owns, so it may write their journals.',
 		file: 'packages/flotilla/src/features/sagas/store/rows.ts',
 		changes: [
-			[' and owner = $', " and '' <> $"],
-			['{owner} and epoch = $', '{owner} and 0 <> $'],
+			[' and worker = $', " and '' <> $"],
+			['{worker} and epoch = $', '{worker} and 0 <> $'],
 		],
 		simulations: [pausedTrips],
 	},

@@ -57,8 +57,13 @@ export const groupBugs: readonly Mutant[] = [
 	{
 		name: 'shares: a crashed instance keeps its share',
 		story: 'An instance that leaves deletes its lease.',
-		file: `${events}/runner/deliverers.ts`,
-		changes: [['await membership.watch(others)', 'others as never']],
+		file: 'packages/flotilla/src/work/workers.ts',
+		changes: [
+			[
+				'await this.#membership.watch(others)',
+				'isStanding ? (others as never) : await this.#membership.watch(others)',
+			],
+		],
 		simulations: tallies,
 	},
 	{

@@ -50,7 +50,7 @@ export const limits: Simulation = simulation(
 		world.eventually('only the jobs that have timed out are left', () => {
 			const left = world.rows('desk')`select state, error from flotilla_jobs`;
 			assert.equal(left.length, 3);
-			for (const { state, error } of left) assert.match(`${state} ${error}`, /^parked .*DEADLINE/);
+			for (const { state, error } of left) assert.match(`${state} ${error}`, /^failed .*DEADLINE/);
 		});
 	},
 );

@@ -11,9 +11,9 @@ const items = ['a', 'b', 'poison', 'c', 'd'];
 
 /** Reads the errors of the failed work of each kind. */
 const failed: Readonly<Record<Kind, (world: World) => readonly unknown[]>> = {
-	job: (world) => world.rows('source')`select error from flotilla_jobs where state = 'parked'`,
+	job: (world) => world.rows('source')`select error from flotilla_jobs where state = 'failed'`,
 	event: (world) => world.rows('source')`select error from flotilla_parked where next_at_ms > 9e15`,
-	saga: (world) => world.rows('victim')`select error from flotilla_sagas where state = 'blocked'`,
+	saga: (world) => world.rows('victim')`select error from flotilla_sagas where state = 'failed'`,
 	projection: (world) =>
 		world.rows('victim')`select error from flotilla_views where has_failed = 1`,
 	connector: (world) => world.rows('partner')`select error from feed_rejected`,

@@ -55,7 +55,7 @@ async function book(world: World, delayMs: () => number): Promise<void> {
 		assert.deepEqual(
 			world.rows(
 				'appointments',
-			)`select id from flotilla_jobs where state <> 'waiting' or attempts > 0 or id not like 'every/%'`,
+			)`select id from flotilla_jobs where state in ('behind', 'failed', 'rejected') or failed_attempts > 0 or id not like 'every/%'`,
 			[],
 		);
 	});

@@ -100,8 +100,8 @@ test('the jobs of a service', { skip: noPostgres() ?? false }, async (t) => {
 			server.directUrl,
 			'shop',
 			`insert into flotilla_jobs (id, service, operation, input, context, idempotency_key, priority, state, due_ms,
-				attempts, error, sent_at_ms, place)
-			select n, 'mail', 'mail@1/newsletter', '', '{}', n, 1, 'waiting', 0, 0, '', 0, n from generate_series(1, 100000) as n`,
+				failed_attempts, error, sent_at_ms, place)
+			select n, 'mail', 'mail@1/newsletter', '', '{}', n, 1, 'due', 0, 0, '', 0, n from generate_series(1, 100000) as n`,
 		);
 		await fleet.client(Shop).campaign();
 		await assertAsCheap();

@@ -25,7 +25,7 @@ export interface CoverageItem {
 type Kind = CoverageItem['kind'];
 
 const journals = sql`
-	select saga, operation, step, steps.state, is_undoable
+	select saga, operation, step, steps.state, is_compensable
 	from flotilla_saga_steps steps join flotilla_sagas sagas on sagas.id = saga order by operation, step`;
 
 type Rows = (service: string, statement: SqlStatement) => readonly SqlRow[];
@@ -135,7 +135,7 @@ export class Coverage {
 		return `${address}:${isLiteral ? name : name.replaceAll(/\S*\d\S*/g, '…')}`;
 	}
 
-	#addStep({ operation, step, state, is_undoable: isCompensable }: SqlRow): void {
+	#addStep({ operation, step, state, is_compensable: isCompensable }: SqlRow): void {
 		const name = this.#nameOf(
 			this.#addresses.get(String(operation)) ?? String(operation),
 			String(step),
@@ -143,8 +143,8 @@ export class Coverage {
 		this.#add('step', name, 1);
 		// The platform adds the compensation of a child saga, so the app need not reach it.
 		if (String(step).startsWith('child ') && !this.#items.has(`compensation ${name}`)) return;
-		if (Number(isCompensable) === 1 || state === 'undone')
-			this.#add('compensation', name, Number(state === 'undone'));
+		if (Number(isCompensable) === 1 || state === 'compensated')
+			this.#add('compensation', name, Number(state === 'compensated'));
 	}
 
 	#watched({ address, streaming }: Operation, handler: Handler): Handler {

@@ -17,7 +17,7 @@ import {
 } from './lease-table.ts';
 
 /** Independent of `leaseMs`, because another instance may be configured with the shortest one. */
-const renewalIntervalMs = limitTable.leaseMs.min / 3;
+export const renewalIntervalMs: number = limitTable.leaseMs.min / 3;
 
 export interface LeaseParts {
 	readonly database: Database;
@@ -30,8 +30,6 @@ export interface LeaseParts {
 	readonly leaseMs: number;
 	/** Makes it a lease on demand, and says whether the work of the last `claim` is still in progress. */
 	readonly isBusy?: (() => boolean) | undefined;
-	/** Whether the name of a lease on demand is unique to this process. Then it is not polled while it is free. */
-	readonly isPrivate?: boolean;
 }
 
 /** The process that competes for a lease. */
@@ -63,19 +61,10 @@ export function onDemandLease(
 	return leaseOf(name, parts, { isBusy });
 }
 
-/** Like `onDemandLease`, for a name that no other process has. It shows the others that this one is alive. */
-export function privateLease(
-	name: string,
-	parts: TaskLeaseParts,
-	isBusy: () => boolean,
-): Lease | undefined {
-	return leaseOf(name, parts, { isBusy, isPrivate: true });
-}
-
 function leaseOf(
 	name: string,
 	{ database, host, instance, limits: { leaseMs } }: TaskLeaseParts,
-	kind: Pick<LeaseParts, 'isBusy' | 'isPrivate'>,
+	kind: Pick<LeaseParts, 'isBusy'>,
 ): Lease | undefined {
 	if (database.kind === 'embedded') return undefined;
 	// A restarted process is another holder, even if it keeps its name.
@@ -172,9 +161,6 @@ export class Lease implements TaskLease {
 	async #tryFor(): Promise<void> {
 		const isWanted = this.#isWanted || this.#parts.isBusy?.() !== false;
 		this.#isWanted = false;
-		// Only this process can have written a private lease.
-		if (this.#parts.isPrivate && this.#writes === 0) this.#state = 'free';
-		if (this.#parts.isPrivate && this.#state === 'free' && !isWanted) return;
 		const isTaken = isWanted && this.#state === 'free' && (await this.#take(undefined));
 		this.#state = isTaken ? 'held' : await this.#poll(isWanted);
 	}

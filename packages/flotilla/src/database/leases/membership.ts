@@ -21,6 +21,8 @@ export interface MembershipParts {
 	readonly name: string;
 	/** How long a probed member must go without a renewal before it counts as gone. */
 	readonly leaseMs: number;
+	/** Whether all members count as probed, because they have a row only while others depend on them. */
+	readonly isAlwaysProbed?: boolean;
 }
 
 /**
@@ -103,8 +105,8 @@ export class Membership {
 
 	/** Returns the living members among these, in their order. Deletes the rows of the others. */
 	watch(rows: readonly SqlRow[]): Promise<readonly Grant[]> {
-		const { leaseMs } = this.#parts;
-		const idleLeaseMs = Math.max(leaseMs, 3 * idleRenewalMs);
+		const { leaseMs, isAlwaysProbed } = this.#parts;
+		const idleLeaseMs = isAlwaysProbed ? leaseMs : Math.max(leaseMs, 3 * idleRenewalMs);
 		return this.#watcher.expire(rows, (grant) => (isProbed(grant) ? leaseMs : idleLeaseMs));
 	}
 }

@@ -36,11 +36,12 @@ function contentAfter(scripts: readonly string[]): readonly unknown[] {
 
 const scripts = await platformScripts();
 
-test('a new database alters only the table that may be older than its migration', () => {
+test('a new database alters only the table that may be older than its migration, and those with renamed columns', () => {
 	const altered = withColumnsMerged(scripts)
 		.join()
 		.match(/(?<=alter table )\w+/g);
-	assert.deepEqual(new Set(altered), new Set(['flotilla_views']));
+	const renamed = ['flotilla_jobs', 'flotilla_sagas', 'flotilla_saga_steps'];
+	assert.deepEqual(new Set(altered), new Set(['flotilla_views', ...renamed]));
 });
 
 test('the tables are the same from whichever migration a database continues', () => {

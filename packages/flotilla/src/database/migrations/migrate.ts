@@ -87,7 +87,9 @@ export async function checkMigrations(
 		isCompatible: isCompatibleStep(step),
 		...(baselined.includes(step) && { isBaselined: true as const }),
 	}));
-	if (isOnServer || !pending.some(({ owner }) => owner !== 'flotilla')) return summaries;
+	const mayChangeTables = (step: Step): boolean =>
+		step.owner !== 'flotilla' || !isCompatibleStep(step);
+	if (isOnServer || !pending.some(mayChangeTables)) return summaries;
 	const [inDoubt] = await database.prepared();
 	if (inDoubt === undefined) return summaries;
 	const message = `The migrations of '${database.name}' did not run: the transaction ${inDoubt.id} is in doubt. Start the previous version until its coordinator has ended it.`;

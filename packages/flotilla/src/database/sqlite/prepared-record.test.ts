@@ -9,6 +9,7 @@ import type { SqlSession } from '../../host/database.ts';
 import { hostLimits } from '../../host/limits.ts';
 import { NodeDatabases } from '../../node/databases.ts';
 import { nodeHost } from '../../node/node-host.ts';
+import { checkMigrations, migrate } from '../migrations/migrate.ts';
 import { sql } from '../statements/sql.ts';
 
 test('SQLite prepares nothing that would do something else when it runs again', async () => {
@@ -69,6 +70,31 @@ test('writers do not wait forever for a prepared transaction', async () => {
 		await advancing(clock, database.transaction(write));
 	} finally {
 		await advancing(clock, database.close());
+		await rm(directory, { recursive: true });
+	}
+});
+
+test('the platform does not change the tables that the statements of a prepared transaction know', async () => {
+	const directory = await mkdtemp(join(tmpdir(), 'prepared-'));
+	const host = nodeHost();
+	const database = await host.databases.open('test', { directory });
+	try {
+		const table = { name: 'table', sql: 'create table notes (at text)' };
+		const check = (text: string) =>
+			checkMigrations(
+				database,
+				{ platform: [table, { name: 'next', sql: text }], service: [] },
+				host.crypto,
+			);
+		const renaming = 'alter table notes rename column at to at_ms';
+		await migrate(database, { platform: [table], service: [] }, host);
+		await database.prepare('wallets/1', (t) => t.query(sql`insert into notes (at) values ('1')`));
+		assert.equal((await check('alter table notes add column text text')).length, 1);
+		await assert.rejects(check(renaming), /wallets\/1 is in doubt/);
+		await database.decide('wallets/1', 'commit');
+		assert.equal((await check(renaming)).length, 1);
+	} finally {
+		await database.close();
 		await rm(directory, { recursive: true });
 	}
 });

@@ -87,7 +87,11 @@ export class Recorder implements SqliteConnection {
 			const setting = connectionSetting(tokens);
 			if (setting) throw unreplicable(`\`${setting}\`, which would reach only one member`);
 			if (changesSchema(tokens)) this.#changeSchema(sql, tokens);
-			else {
+			else if (isSetBased(sql.replace(/;$/, ''))) {
+				this.stop();
+				this.#connection.exec(sql);
+				this.#steps.push(sql);
+			} else {
 				this.#record();
 				this.#connection.exec(sql);
 			}

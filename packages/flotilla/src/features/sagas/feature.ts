@@ -128,15 +128,15 @@ class SagasFeature implements FeatureInstance {
 
 	async start(): Promise<void> {
 		for (const sagas of this.#sagas.values()) await sagas.check();
-		for (const { keeper } of this.#sagas.values()) keeper.start();
+		for (const { resumer } of this.#sagas.values()) resumer.start();
 	}
 
 	async drain(): Promise<void> {
-		for (const { keeper } of this.#sagas.values()) keeper.drain();
+		for (const { resumer } of this.#sagas.values()) resumer.drain();
 	}
 
 	async close(): Promise<void> {
-		await Promise.all([...this.#sagas.values()].map(({ keeper }) => keeper.close()));
+		await Promise.all([...this.#sagas.values()].map(({ resumer }) => resumer.close()));
 	}
 
 	/** Throws if the service has no database. */

@@ -1,9 +1,9 @@
-import { type Grant, readGrants } from '../../../database/leases/lease-table.ts';
-import { Membership } from '../../../database/leases/membership.ts';
+import { readGrants } from '../../../database/leases/lease-table.ts';
 import { databaseLimits } from '../../../database/limits.ts';
 import { BackgroundTask } from '../../../host/background-task.ts';
 import type { Clock } from '../../../host/clock.ts';
 import type { Database } from '../../../host/database.ts';
+import { Workers } from '../../../work/workers.ts';
 import type { Share } from '../model/share.ts';
 import { pollQuery } from '../store/delivery-poll.ts';
 
@@ -37,15 +37,14 @@ export interface Poll {
  */
 export class Deliverers {
 	readonly #parts: DeliverersParts;
-	readonly #membership: Membership;
+	readonly #workers: Workers;
 	readonly #task: BackgroundTask;
-	#others: readonly Grant[] = [];
 	#last: Poll | undefined;
 
 	constructor(parts: DeliverersParts) {
-		const { database, clock, holder } = parts;
+		const { database, clock, holder, leaseMs } = parts;
 		this.#parts = parts;
-		this.#membership = new Membership({ ...parts, group: 'delivery', name: holder });
+		this.#workers = new Workers({ database, clock, group: 'delivery', id: holder, leaseMs });
 		this.#task = new BackgroundTask({
 			clock,
 			intervalMs: databaseLimits.pollIntervalMs,
@@ -60,7 +59,7 @@ export class Deliverers {
 
 	/** The holders of the other members, as of the last poll. */
 	get others(): readonly string[] {
-		return this.#others.map(({ holder }) => holder);
+		return this.#workers.others.map(({ holder }) => holder);
 	}
 
 	/** The share of this instance; `undefined` before the first poll. */
@@ -80,25 +79,19 @@ export class Deliverers {
 	/** Leaves, so that the others take over at once. */
 	async close(): Promise<void> {
 		await this.#task.close();
-		if (await this.#membership.leave()) this.#parts.database.notify(changedMessage);
+		if (await this.#workers.leave()) this.#parts.database.notify(changedMessage);
 	}
 
 	async #poll(): Promise<void> {
-		const { database, clock, holder, onPoll } = this.#parts;
-		const membership = this.#membership;
+		const { database, clock, onPoll } = this.#parts;
+		const workers = this.#workers;
 		const previous = this.#last;
-		const query = pollQuery(membership.isMember, clock.wallMs(), previous);
+		const query = pollQuery(workers.isMember, clock.wallMs(), previous);
 		const rows = await readGrants(database, query);
-		const own = rows.find(({ name }) => name === membership.name);
-		const others = rows.filter((row) => row !== own);
-		if (own === undefined) {
-			await membership.join(holder, others);
-			return this.#changed();
-		}
-		this.#others = await membership.watch(others);
-		await membership.renew(own);
-		if (this.#others.length < others.length) return this.#changed();
-		if (Number(own.has_work) === 1) await membership.probe(others);
+		const hasChanged = await workers.observe(rows);
+		const own = rows.find(({ name }) => name === workers.name);
+		if (hasChanged || own === undefined) return this.#changed();
+		if (Number(own.has_work) === 1) await workers.probe(rows);
 		this.#last = {
 			share: { index: rows.indexOf(own), count: rows.length },
 			head: Number(own.head),

@@ -7,10 +7,10 @@ import {
 import { lastingAddress } from '../../../context/identity.ts';
 import type { Operation } from '../../../contract/compile-operations.ts';
 import type { LaneOptions } from '../../../contract/definition.ts';
-import { sql } from '../../../database/statements/sql.ts';
 import type { SqlSession } from '../../../host/database.ts';
 import { laneName, laneNameOf } from '../model/lane-overrides.ts';
 import { isLimited } from '../model/lanes.ts';
+import { readLaneUse, storePause } from '../store/lane-limits.ts';
 import { type LaneSummary, LanesAdmin } from './lanes-contract.ts';
 
 /** The lanes of one service. */
@@ -55,11 +55,7 @@ async function setPaused(
 	const addresses = named.map(({ address }) => address);
 	if (addresses.length === 0) return [];
 	const changed = await changeQueue(queue, async (session) => {
-		for (const address of addresses) {
-			await session.query(sql`
-				insert into flotilla_job_lanes (operation, is_paused) values (${laneNameOf(address)}, ${Number(isPaused)})
-				on conflict (operation) do update set is_paused = excluded.is_paused`);
-		}
+		for (const address of addresses) await storePause(session, laneNameOf(address), isPaused);
 		return addresses;
 	});
 	const lanes = await readQueue(queue, (session) => readLanes(session, queue));
@@ -70,20 +66,13 @@ async function readLanes(
 	session: SqlSession,
 	{ commands, optionsOf }: AdministeredLanes,
 ): Promise<readonly LaneSummary[]> {
-	const [paused, started] = await Promise.all([
-		session.query(sql`select operation from flotilla_job_lanes where is_paused = 1`),
-		session.query(
-			sql`select operation, count(*) as jobs from flotilla_jobs where started_ms is not null group by operation`,
-		),
-	]);
+	const { paused, slots } = await readLaneUse(session);
 	return commands.map(({ address }) => {
 		const { concurrency, perSecond, concurrencyPerGroup } = optionsOf(address);
 		return {
 			command: address,
-			isPaused: paused.rows.some(({ operation }) => operation === laneNameOf(address)),
-			running: Number(
-				started.rows.find(({ operation }) => operation === lastingAddress(address))?.jobs ?? 0,
-			),
+			isPaused: paused.has(laneNameOf(address)),
+			running: slots.get(lastingAddress(address)) ?? 0,
 			concurrency,
 			perSecond,
 			concurrencyPerGroup,

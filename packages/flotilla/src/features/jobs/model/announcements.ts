@@ -1,4 +1,4 @@
-import { priorities } from '../store/rows.ts';
+import { priorities } from './job.ts';
 import type { Line } from './lanes.ts';
 
 /** Notifies the other processes of a database that anything about its jobs may have changed. */

@@ -5,6 +5,7 @@ import { isFlotillaError } from '../../../errors/flotilla-error.ts';
 import type { Limits } from '../../../limits.ts';
 import { type RetryPolicy, retryDelayMs, withDefaults } from '../../../work/retry-policy.ts';
 import { jobLimits } from '../limits.ts';
+import type { JobState } from './job-life.ts';
 
 /** A command that is called later, as its sender committed it. */
 export interface NewJob {
@@ -40,6 +41,7 @@ export interface NewJob {
 /** A job that an instance has claimed. */
 export interface Job
 	extends Omit<NewJob, 'due' | 'sentAtMs' | 'group' | 'jobKey' | 'keepsExisting'> {
+	readonly state: Extract<JobState, 'running' | 'checking'>;
 	/** The idempotency key of all its calls. */
 	readonly idempotencyKey: string;
 	readonly origin: WorkOrigin;
@@ -55,9 +57,12 @@ export interface Job
 	readonly operatorRetries?: number | undefined;
 	/** The last progress of its handler, as JSON. */
 	readonly progress?: string | undefined;
-	/** Set while it waits for its saga: the time at which that began. */
+	/** Set while it is `checking`: the time at which its saga began. */
 	readonly sagaSinceMs?: number | undefined;
 }
+
+/** In the order of their stored numbers. */
+export const priorities: readonly Priority[] = ['normal', 'background'];
 
 /** The end of a call. */
 export type Outcome =

@@ -2,8 +2,8 @@ import type { Priority } from '../../../context/context.ts';
 import type { LaneOptions } from '../../../contract/definition.ts';
 import type { Limits } from '../../../limits.ts';
 import { jobLimits } from '../limits.ts';
-import { priorities } from '../store/rows.ts';
 import type { Job } from './job.ts';
+import { priorities } from './job.ts';
 import { laneNameOf } from './lane-overrides.ts';
 
 /** The jobs of one command with one priority. */

@@ -11,12 +11,12 @@ import { FlotillaError, isFlotillaError } from '../../../errors/flotilla-error.t
 import type { FeatureParts } from '../../../service/feature.ts';
 import type { StoredCommands } from '../../../service/stored-commands.ts';
 import type { AttemptLog } from '../../../work/attempt-log.ts';
+import type { Ending } from '../model/ending.ts';
 import { type Awaiting, type Decision, decide, type Job, type Outcome } from '../model/job.ts';
 import { hasConcurrency } from '../model/lanes.ts';
 import { isScheduled, isSkipped, type Schedule } from '../model/schedule.ts';
 import type { StoredTimings } from '../model/stored-timings.ts';
 import { problemOfZone } from '../model/timing.ts';
-import type { Ending } from '../store/endings.ts';
 
 export interface JobAttemptParts
 	extends Pick<FeatureParts, 'calls' | 'host' | 'telemetry' | 'limits'> {

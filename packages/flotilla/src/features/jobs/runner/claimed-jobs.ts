@@ -3,9 +3,9 @@ import { sleep } from '../../../call/sleep.ts';
 import type { Clock } from '../../../host/clock.ts';
 import { InFlight } from '../../../host/in-flight.ts';
 import { jobLimits } from '../limits.ts';
+import type { Ending } from '../model/ending.ts';
 import type { Job } from '../model/job.ts';
 import type { Lanes } from '../model/lanes.ts';
-import type { Ending } from '../store/endings.ts';
 import type { Turn } from '../store/turn.ts';
 import { JobAttempt, type JobAttemptParts } from './attempt.ts';
 

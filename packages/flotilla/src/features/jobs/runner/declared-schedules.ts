@@ -1,8 +1,8 @@
-import { list, sql } from '../../../database/statements/sql.ts';
 import type { Clock } from '../../../host/clock.ts';
 import type { Database, SqlSession } from '../../../host/database.ts';
 import { jobLimits } from '../limits.ts';
-import { keyOfRun, type Schedule } from '../model/schedule.ts';
+import type { Schedule } from '../model/schedule.ts';
+import { declareSchedule, readPlannedRuns, replanSchedule } from '../store/schedules.ts';
 
 /** Keeps the stored schedules of a service equal to those that this version declares. */
 export class DeclaredSchedules {
@@ -22,17 +22,8 @@ export class DeclaredSchedules {
 
 	/** Inserts the schedules that are new, and corrects those whose version or times have changed, or whose clock was set back. */
 	async declare(session: SqlSession, nowMs: number): Promise<void> {
-		for (const schedule of this.#schedules.values()) {
-			const { id, service, operation, version, next } = schedule;
-			const dueMs = next(nowMs);
-			await session.query(sql`
-				insert into flotilla_jobs (id, service, operation, ordering_key, input, context,
-					idempotency_key, priority, state, due_ms, attempts, error, sent_at_ms, run_ms, version, since_version)
-				values (${id}, ${service}, ${operation}, null, '', '{}', ${keyOfRun(id, dueMs)}, 1, 'waiting', ${dueMs}, 0, '', ${nowMs},
-					${dueMs}, ${version}, 1)
-				on conflict (id) do update set version = excluded.version, since_version = 1`);
-			await replan(session, schedule, nowMs);
-		}
+		for (const schedule of this.#schedules.values())
+			await declareSchedule(session, schedule, nowMs);
 	}
 
 	/**
@@ -50,17 +41,14 @@ export class DeclaredSchedules {
 		)
 			return false;
 		this.#comparedAtMs = this.#clock.monotonicMs();
-		const planned = sql`
-			select id, due_ms from flotilla_jobs
-			where id in (${list([...this.#schedules.keys()])}) and attempts = 0 and due_ms > ${nowMs}`;
-		const { rows } = await this.#database.snapshot(
-			(session) => session.query(planned),
+		const planned = await this.#database.snapshot(
+			(session) => readPlannedRuns(session, [...this.#schedules.keys()], nowMs),
 			'read-committed',
 		);
 		let hasChanged = false;
-		for (const row of rows) {
-			const schedule = this.#schedules.get(String(row.id)) as Schedule;
-			const [plannedMs, ownMs] = [Number(row.due_ms), schedule.next(nowMs)];
+		for (const [id, plannedMs] of planned) {
+			const schedule = this.#schedules.get(id) as Schedule;
+			const ownMs = schedule.next(nowMs);
 			// A run may have ended since the clock was read.
 			if (
 				plannedMs === ownMs ||
@@ -69,7 +57,7 @@ export class DeclaredSchedules {
 				continue;
 			if (plannedMs < ownMs && this.#postponed.get(schedule.id) === plannedMs) continue;
 			await this.#database.transaction(
-				(session) => replan(session, schedule, nowMs),
+				(session) => replanSchedule(session, schedule, nowMs),
 				'read-committed',
 			);
 			if (plannedMs < ownMs) this.#postponed.set(schedule.id, plannedMs);
@@ -77,12 +65,4 @@ export class DeclaredSchedules {
 		}
 		return hasChanged;
 	}
-}
-
-/** A run that is due stays due: it was missed, or an operator has asked for it. */
-async function replan(session: SqlSession, { id, next }: Schedule, nowMs: number): Promise<void> {
-	const dueMs = next(nowMs);
-	await session.query(sql`
-		update flotilla_jobs set idempotency_key = ${keyOfRun(id, dueMs)}, run_ms = ${dueMs}, due_ms = ${dueMs}, place = null
-		where id = ${id} and attempts = 0 and started_ms is null and due_ms > ${nowMs} and due_ms <> ${dueMs}`);
 }

@@ -75,7 +75,7 @@ test('an instance that works and then leaves does not shorten the delay of a fai
 	await using opened = new AsyncDisposableStack();
 	const { query, isHeld, dueMs, soon } = await startIdle(opened);
 	const retryMs = await dueMs();
-	await query(sql`update flotilla_jobs set attempts = 1`);
+	await query(sql`update flotilla_jobs set state = 'retrying', failed_attempts = 1`);
 	await query(
 		sql`insert into flotilla_leases (name, holder, renewal) values ('jobs/other', 'other', 1)`,
 	);

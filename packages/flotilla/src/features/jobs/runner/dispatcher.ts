@@ -1,19 +1,17 @@
 import { sleep } from '../../../call/sleep.ts';
 import { uuidV7 } from '../../../context/identifiers.ts';
 import { sharedNow } from '../../../database/clocks/shared-clock.ts';
-import { type Lease, privateLease } from '../../../database/leases/lease.ts';
 import { databaseLimits } from '../../../database/limits.ts';
-import { sql } from '../../../database/statements/sql.ts';
 import { BackgroundTask } from '../../../host/background-task.ts';
 import type { Clock } from '../../../host/clock.ts';
 import type { Database } from '../../../host/database.ts';
+import { Workers } from '../../../work/workers.ts';
 import { jobLimits } from '../limits.ts';
 import { announcedBy, announcementOf, jobsMessage } from '../model/announcements.ts';
 import type { Job } from '../model/job.ts';
 import { Lanes, type Line } from '../model/lanes.ts';
 import type { Worker } from '../store/claim.ts';
 import type { Opening } from '../store/rows.ts';
-import { workerPrefix } from '../store/survey.ts';
 import { isEmpty, type Turn, type TurnResult, takeTurn } from '../store/turn.ts';
 import type { JobAttemptParts } from './attempt.ts';
 import { ClaimedJobs } from './claimed-jobs.ts';
@@ -31,8 +29,8 @@ export interface JobDispatcherParts extends JobAttemptParts {
 }
 
 /**
- * Runs jobs of one service in this instance. Every instance claims jobs as far as it has free slots, and holds a lease
- * while it has any. When a lease expires, the others repeat the calls under the same idempotency keys.
+ * Runs jobs of one service in this instance. Every instance claims jobs as far as it has free slots, and is a worker
+ * while it has any. When a worker dies, the others repeat the calls under the same idempotency keys.
  */
 export class JobDispatcher {
 	/** The name under which this instance claims jobs. */
@@ -42,7 +40,7 @@ export class JobDispatcher {
 	readonly #lanes: Lanes;
 	readonly #claimed: ClaimedJobs;
 	readonly #watcher: QueueWatcher;
-	readonly #lease: Lease | undefined;
+	readonly #workers: Workers;
 	readonly #task: BackgroundTask;
 	/** The lines to which this instance has added jobs since its last turn. */
 	readonly #unannounced = new Map<string, Line>();
@@ -57,21 +55,26 @@ export class JobDispatcher {
 	constructor(parts: JobDispatcherParts) {
 		const { database, host, telemetry, limits, schedules, queueClock } = parts;
 		const { clock } = host;
-		const worker = `${workerPrefix}/${uuidV7(clock, host.random)}`;
-		this.worker = worker;
+		const id = uuidV7(clock, host.random);
+		const workers = new Workers({
+			database,
+			clock,
+			group: 'jobs',
+			id,
+			holder: `${parts.instance}/${id}`,
+			leaseMs: limits.leaseMs,
+			onDemand: {
+				isBusy: () => this.#isClaiming || this.#claimed.isBusy,
+				onLost: () => this.#claimed.abandon(),
+			},
+		});
+		this.worker = workers.name;
+		this.#workers = workers;
 		this.#parts = parts;
 		this.#clock = clock;
 		this.#lanes = new Lanes(parts.optionsOf, limits);
 		this.#claimed = new ClaimedJobs(parts, this.#lanes, () => this.#wakeSoon());
-		this.#watcher = new QueueWatcher({
-			database,
-			clock,
-			queueClock,
-			worker,
-			schedules,
-			leaseMs: limits.leaseMs,
-		});
-		this.#lease = privateLease(worker, parts, () => this.#isClaiming || this.#claimed.isBusy);
+		this.#watcher = new QueueWatcher({ database, clock, queueClock, workers, schedules });
 		this.#task = new BackgroundTask({
 			clock,
 			run: () => this.#dispatch(),
@@ -89,9 +92,6 @@ export class JobDispatcher {
 	}
 
 	start(): void {
-		this.#lease?.start((isActive) => {
-			if (!isActive) this.#claimed.abandon();
-		});
 		this.#task.start();
 	}
 
@@ -136,7 +136,7 @@ export class JobDispatcher {
 		claimed: { readonly jobs: readonly Job[]; readonly epoch: number },
 	): void {
 		const mayStart = this.#mayStart && claimed.epoch === this.epoch;
-		if (mayStart && claimed.jobs.length > 0) void this.#lease?.claim();
+		if (mayStart && claimed.jobs.length > 0) this.#workers.stay();
 		for (const job of claimed.jobs) {
 			if (mayStart) this.#claimed.offer(job);
 			else this.#claimed.decline(job.id);
@@ -166,11 +166,11 @@ export class JobDispatcher {
 		await this.#claimed.idle();
 		await this.#task.runNow();
 		await this.#task.close();
-		await this.#lease?.close();
+		await this.#workers.leave();
 	}
 
 	get #mayStart(): boolean {
-		return this.#closing === undefined && this.#watcher.isCurrent && this.#lease?.held !== false;
+		return this.#closing === undefined && this.#watcher.isCurrent && this.#workers.isPresent;
 	}
 
 	#notified(message: string): void {
@@ -254,10 +254,9 @@ export class JobDispatcher {
 
 	#asWorker(): Worker {
 		const { database } = this.#parts;
-		const hasLease = sql`exists (select 1 from flotilla_leases where name = ${this.worker})`;
 		return {
 			name: this.worker,
-			isAlive: database.kind !== 'embedded' ? hasLease : sql`1 = 1`,
+			isAlive: this.#workers.isAlive,
 			dialect: database.dialect,
 			now: sharedNow(database, this.#clock),
 		};
@@ -269,9 +268,9 @@ export class JobDispatcher {
 			this.#lanes.waitMs(this.#clock.monotonicMs()) === 0 ||
 			this.#checkMs <= this.#parts.queueClock.nowMs();
 		if (!hasWork || this.#closing !== undefined) return false;
-		if (this.#lease === undefined) return true;
-		if (!this.#lease.held) this.#claimed.epoch++;
-		if (await this.#lease.claim()) return this.#closing === undefined;
+		if (this.#parts.database.kind === 'embedded') return true;
+		if (!this.#workers.isPresent) this.#claimed.epoch++;
+		if (await this.#workers.enter()) return this.#closing === undefined;
 		throw new Error('This instance could not take its lease.');
 	}
 

@@ -4,7 +4,6 @@ import { commandsByNeed } from '../../../contract/commands-by-name.ts';
 import { sharedNow } from '../../../database/clocks/shared-clock.ts';
 import { reported } from '../../../database/session/reported.ts';
 import type { Nesting, Rewind } from '../../../database/session/savepoints.ts';
-import { sql } from '../../../database/statements/sql.ts';
 import type { Database, SqlRow, SqlSession } from '../../../host/database.ts';
 import type { Host } from '../../../host/host.ts';
 import type { Limits } from '../../../limits.ts';
@@ -19,6 +18,7 @@ import { handOver, owesRun } from '../store/handover.ts';
 import { cancelJob, keepJob } from '../store/job-keys.ts';
 import { firstKeyOf, insertIfNew, insertJobs, type PlacedJob } from '../store/queue.ts';
 import type { Opening } from '../store/rows.ts';
+import { readReplacedSchedule } from '../store/schedules.ts';
 import { JobBatch, type JobBatchParts } from './batch.ts';
 import type { JobCount } from './count.ts';
 import type { JobDispatcher } from './dispatcher.ts';
@@ -171,20 +171,18 @@ class JobChanges {
 	async #withFirstRun(job: NewJob): Promise<NewJob> {
 		if (job.schedule === undefined) return job;
 		const { database, host, timings, limits } = this.#parts;
-		// A run that is due keeps its time if the schedule that it belongs to has the same times.
-		const { rows } = await this.#session.query(sql`
-			select ${sharedNow(database, host.clock)} as now, (
-				select due_ms from flotilla_jobs
-				where job_key = ${job.jobKey} and schedule = ${job.schedule} and started_ms is null and attempts = 0
-					and takeovers = 0 and due_ms > 0) as planned, (
-				select run_ms from flotilla_jobs where job_key = ${job.jobKey} and schedule = ${job.schedule}) as run`);
-		const { now, planned = null, run } = rows[0] ?? {};
+		const now = sharedNow(database, host.clock);
+		const {
+			nowMs,
+			plannedMs = Infinity,
+			runMs,
+		} = await readReplacedSchedule(this.#session, job, now);
 		const { next, missed } = timings.compile(job.schedule);
 		// The runs after one that has begun are still owed.
-		const lastMs = missed === 'all' && run != null ? Number(run) : undefined;
-		const nowMs = Number(now);
-		const nextMs = nextMissed(next, Math.min(nowMs, lastMs ?? nowMs), nowMs, limits.missedRuns);
-		return { ...job, due: { atMs: Math.min(nextMs, Number(planned ?? Infinity)) } };
+		const lastMs = missed === 'all' ? Math.min(nowMs, runMs ?? nowMs) : nowMs;
+		// A run that is due keeps its time.
+		const atMs = Math.min(nextMissed(next, lastMs, nowMs, limits.missedRuns), plannedMs);
+		return { ...job, due: { atMs } };
 	}
 
 	#insert(jobs: readonly NewJob[]): void {
@@ -205,6 +203,7 @@ class JobChanges {
 		if (this.#claimed.length === 0) this.#epoch = dispatcher.epoch;
 		this.#claimed.push({
 			...job,
+			state: 'running',
 			idempotencyKey: firstKeyOf(job),
 			origin: { kind: 'job' },
 			place,

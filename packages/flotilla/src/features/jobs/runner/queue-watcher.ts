@@ -1,9 +1,9 @@
 import { sharedNow } from '../../../database/clocks/shared-clock.ts';
-import { GrantWatcher } from '../../../database/leases/grant-watcher.ts';
 import { databaseLimits } from '../../../database/limits.ts';
 import { singleStatement } from '../../../database/session/single-statement.ts';
 import type { Clock } from '../../../host/clock.ts';
 import type { Database } from '../../../host/database.ts';
+import type { Workers } from '../../../work/workers.ts';
 import { jobLimits } from '../limits.ts';
 import type { Schedule } from '../model/schedule.ts';
 import { takeOver } from '../store/endings.ts';
@@ -19,9 +19,7 @@ export interface QueueWatcherParts {
 	readonly database: Database;
 	readonly clock: Clock;
 	readonly queueClock: QueueClock;
-	/** The name of this worker. */
-	readonly worker: string;
-	readonly leaseMs: number;
+	readonly workers: Workers;
 	/** The schedules of the implementation, by the ids of their jobs. */
 	readonly schedules: ReadonlyMap<string, Schedule>;
 }
@@ -34,7 +32,6 @@ export interface QueueWatcherParts {
  */
 export class QueueWatcher {
 	readonly #parts: QueueWatcherParts;
-	readonly #leases: GrantWatcher;
 	readonly #schedules: DeclaredSchedules;
 	/** All times are on the monotonic clock. */
 	#pollAtMs = -Infinity;
@@ -47,7 +44,6 @@ export class QueueWatcher {
 
 	constructor(parts: QueueWatcherParts) {
 		this.#parts = parts;
-		this.#leases = new GrantWatcher(parts.database, parts.clock);
 		this.#schedules = new DeclaredSchedules(parts.database, parts.clock, parts.schedules);
 	}
 
@@ -81,20 +77,19 @@ export class QueueWatcher {
 
 	/** @param onPaused Gets the paused lanes. @returns A survey, if one was due. */
 	async poll(onPaused: (operations: readonly string[]) => void): Promise<Survey | undefined> {
-		const { database, clock, queueClock, worker, leaseMs } = this.#parts;
+		const { database, clock, queueClock, workers } = this.#parts;
 		const startMs = clock.monotonicMs();
 		this.#pollAtMs = startMs + this.#intervalMs;
 		try {
 			const { nowMs, paused, leases } = await singleStatement(database, 'snapshot', (session) =>
-				poll(session, sharedNow(database, clock)),
+				poll(session, sharedNow(database, clock), workers.isMember),
 			);
 			this.#mustBegin = queueClock.read(nowMs) || this.#mustBegin;
 			onPaused(paused);
 			if (this.#pollAtMs > -Infinity)
 				this.#validUntilMs = database.kind !== 'embedded' ? startMs + pollValidityMs : Infinity;
-			const others = leases.filter(({ name }) => name !== worker);
-			const living = await this.#leases.expire(others, () => leaseMs);
-			const hasChanged = (await this.#correctTimes(nowMs)) || living.length < others.length;
+			const hasLostWorker = await workers.observe(leases);
+			const hasChanged = (await this.#correctTimes(nowMs)) || hasLostWorker;
 			const found = hasChanged || startMs >= this.#surveyAtMs ? await this.#survey() : undefined;
 			this.#isInUse ||= leases.length > 0 || (found !== undefined && showsJobs(found));
 			this.#pollAtMs = Math.min(this.#pollAtMs, startMs + this.#intervalMs);
@@ -123,10 +118,12 @@ export class QueueWatcher {
 	}
 
 	async #survey(): Promise<Survey> {
-		const { database, clock, worker } = this.#parts;
+		const { database, clock, workers } = this.#parts;
 		const startMs = clock.monotonicMs();
 		this.#surveyAtMs = startMs;
-		const found = await singleStatement(database, 'snapshot', (session) => survey(session, worker));
+		const found = await singleStatement(database, 'snapshot', (session) =>
+			survey(session, workers.name),
+		);
 		// Dead rows make surveys slow, so they become rarer. One slow survey alone may have met a stall.
 		const tookMs = clock.monotonicMs() - startMs;
 		const restMs = Math.min(tookMs, this.#lastSurveyMs) / jobLimits.surveyShare;

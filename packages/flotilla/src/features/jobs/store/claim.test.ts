@@ -95,11 +95,13 @@ test('a job that becomes due does not start beside a later one of its key', asyn
 });
 
 test('the jobs of a release without lanes run, in the order of their keys', async () => {
-	const store = new Store(`
+	const store = new Store({
+		'flotilla-0040-job-lanes': `
 		insert into flotilla_jobs (id, service, operation, ordering_key, input, context, idempotency_key, priority,
 			state, due_ms, attempts, error, sent_at_ms)
 		select column1, 'mailer', 'mailer@1/send', column2, '', '{}', column1, 1, column3, column4, 0, '', 0
-		from (values ('1', 'k', 'waiting', 0), ('2', 'k', 'behind', 0), ('3', null, 'waiting', 900), ('4', 'l', 'delayed', 2000))`);
+		from (values ('1', 'k', 'waiting', 0), ('2', 'k', 'behind', 0), ('3', null, 'waiting', 900), ('4', 'l', 'delayed', 2000))`,
+	});
 	const first = await store.claim();
 	assert.deepEqual(ids(first), [1, 3]);
 	await store.end(first.jobs[0] as Job, { state: 'ended' });

@@ -4,15 +4,17 @@ import { list, type Sql, sql } from '../../../database/statements/sql.ts';
 import type { Dialect, SqlRow, SqlSession } from '../../../host/database.ts';
 import { jobLimits } from '../limits.ts';
 import type { Job } from '../model/job.ts';
+import { priorities } from '../model/job.ts';
 import { laneNameOf } from '../model/lane-overrides.ts';
 import { type Claim, type ClaimRequest, isLimited, type Position } from '../model/lanes.ts';
 import { leaderOfJob, putBehind } from './key-order.ts';
 import { type Allowance, lockLane, useRate } from './lane-limits.ts';
-import { isAwaiting, isInLine, jobColumns, priorities, skipLocked, toJob } from './rows.ts';
+import { jobColumns, skipLocked, toJob } from './rows.ts';
+import { check, claim, isAwaiting, isDue } from './states.ts';
 
 /** The instance that changes jobs in a transaction. */
 export interface Worker {
-	/** Unique for its process, and the name of its lease. */
+	/** See `Workers`. */
 	readonly name: string;
 	/** The condition that others have not taken its jobs over. */
 	readonly isAlive: Sql;
@@ -49,7 +51,7 @@ export async function claimJobs(
 	if (free.length > 0) {
 		issue(
 			session,
-			sql`update flotilla_jobs set worker = ${worker.name}, started_ms = ${worker.now}
+			sql`update flotilla_jobs set state = ${claim.to}, worker = ${worker.name}, started_ms = ${worker.now}
 				where entry in (${list(free.map(({ entry }) => Number(entry)))})`,
 		);
 	}
@@ -74,7 +76,7 @@ export async function claimAwaiting(
 ): Promise<readonly Job[]> {
 	const { name, isAlive, now, dialect } = worker;
 	const { rows } = await session.query(sql`
-		update flotilla_jobs set worker = ${name} where entry in (
+		update flotilla_jobs set state = ${check.to}, worker = ${name} where entry in (
 			select entry from flotilla_jobs where ${isAwaiting} and check_ms <= ${now} and ${isAlive}
 			order by check_ms limit ${count} ${skipLocked(dialect)})
 		returning ${jobColumns}`);
@@ -172,5 +174,5 @@ async function readLine(
 }
 
 function isIn({ operation, priority }: ClaimRequest): Sql {
-	return sql`${isInLine} and operation = ${operation} and priority = ${priorities.indexOf(priority)}`;
+	return sql`${isDue} and operation = ${operation} and priority = ${priorities.indexOf(priority)}`;
 }

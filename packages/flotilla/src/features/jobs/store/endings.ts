@@ -1,24 +1,16 @@
 import { issue } from '../../../database/session/issue.ts';
 import { list, type Sql, sql } from '../../../database/statements/sql.ts';
 import type { SqlRow, SqlSession } from '../../../host/database.ts';
-import { type Awaiting, checkDelayMs, type Decision, type Job } from '../model/job.ts';
-import { nextRun, type Schedule } from '../model/schedule.ts';
+import { isAlive } from '../../../work/workers.ts';
+import { type Ending, type SettlementTime, settle } from '../model/ending.ts';
+import type { Job } from '../model/job.ts';
+import { holds, type JobState, nextState } from '../model/job-life.ts';
+import type { Run } from '../model/schedule.ts';
 import type { Worker } from './claim.ts';
 import { handOver, runColumns } from './handover.ts';
-import { admitNext, deleteJobs, firstState } from './key-order.ts';
-import { type Opening, openingColumns, openingOf } from './rows.ts';
-
-/** The end of an attempt, which has yet to be recorded. */
-export interface Ending {
-	readonly job: Job;
-	readonly decision: Decision | Awaiting;
-	/** The last progress, as JSON. */
-	readonly progress: string | undefined;
-	readonly schedule: Schedule | undefined;
-}
-
-/** The values of `flotilla_jobs.state` after a call. Users never see them. */
-const storedStates = { retrying: 'waiting', failed: 'parked', rejected: 'refused' } as const;
+import { admitNext, deleteJobs } from './key-order.ts';
+import { type Opening, openingColumns, openingOf, stateOf } from './rows.ts';
+import { release } from './states.ts';
 
 const unclaimed = sql`worker = null, started_ms = null, check_ms = null, place = null, takeovers = 0`;
 
@@ -67,26 +59,27 @@ export function releaseUnstarted(
 	ids: readonly string[],
 	worker: Worker,
 ): Promise<readonly Opening[]> {
-	return release(session, sql`id in (${list(ids)}) and ${isOf(worker)}`, 0);
+	return releaseJobs(session, sql`id in (${list(ids)}) and ${isOf(worker)}`, 0);
 }
 
-/** Returns the jobs of a worker to their places in line, unless it has a lease. */
+/** Returns the jobs of a worker to their places in line, unless it is alive. */
 export function takeOver(session: SqlSession, worker: string): Promise<readonly Opening[]> {
-	const isGone = sql`not exists (select 1 from flotilla_leases where name = ${worker})`;
-	return release(session, sql`worker = ${worker} and ${isGone}`, 1);
+	return releaseJobs(session, sql`worker = ${worker} and not ${isAlive(worker)}`, 1);
 }
 
-async function release(
+async function releaseJobs(
 	session: SqlSession,
 	condition: Sql,
 	takeovers: number,
 ): Promise<readonly Opening[]> {
 	const { rows } = await session.query(sql`
 		update flotilla_jobs set
-			worker = null, takeovers = takeovers + ${takeovers},
-			started_ms = case when check_ms is not null then started_ms end
+			state = ${release.to}, worker = null, takeovers = takeovers + ${takeovers},
+			started_ms = case when state = 'checking' then started_ms end
 		where ${condition} returning id, is_cancelled, ${runColumns}, ${openingColumns}`);
-	const cancelled = rows.filter((row) => Number(row.is_cancelled) === 1 && row.check_ms === null);
+	const cancelled = rows.filter(
+		(row) => Number(row.is_cancelled) === 1 && !holds(stateOf(row), 'slot'),
+	);
 	const deletions = await Promise.all(cancelled.map((row) => deleteUnfinished(session, row)));
 	return [...rows.map(openingOf), ...deletions.flat()];
 }
@@ -99,53 +92,45 @@ async function deleteUnfinished(session: SqlSession, row: SqlRow): Promise<reado
 
 async function record(
 	session: SqlSession,
-	{ job, decision, progress, schedule }: Ending,
+	ending: Ending,
 	worker: Worker,
-	time: { readonly nowMs: number; readonly missedRuns: number },
+	time: SettlementTime,
 ): Promise<readonly Opening[]> {
-	const { nowMs } = time;
+	const { job } = ending;
 	const unchanged = isUnchanged(job, worker);
-	if (decision.state === 'awaiting') {
-		const checkMs = nowMs + checkDelayMs(nowMs - (job.sagaSinceMs ?? nowMs));
-		const changes = sql`worker = null, check_ms = ${checkMs}, error = ${decision.error}`;
-		issue(session, sql`update flotilla_jobs set ${changes} where ${unchanged}`);
-		return [{ checkMs }];
-	}
-	if (schedule !== undefined) {
-		const run = nextRun(schedule, job, decision, time);
-		const isRetry = decision.state === 'retrying' && run.idempotencyKey === job.idempotencyKey;
-		const state = isRetry ? 'waiting' : firstState({ ...job, due: { atMs: run.dueMs } });
-		const changes = sql`state = ${state}, due_ms = ${run.dueMs}, attempts = ${run.attempts}, error = ${run.error},
-			progress = ${isRetry ? progress : undefined}, idempotency_key = ${run.idempotencyKey}, run_ms = ${run.runMs}`;
-		return putBack(session, job, { unchanged, changes, holdsKey: isRetry });
-	}
-	if (decision.state === 'ended') return (await deleteJobs(session, unchanged)).openings;
-	const { state, delayMs, attempts, error } = decision;
-	const changes = sql`state = ${storedStates[state]}, due_ms = ${nowMs + delayMs}, attempts = ${attempts},
-		error = ${error}, progress = ${progress}`;
-	return putBack(session, job, { unchanged, changes, holdsKey: state !== 'rejected' });
+	const settlement = settle(ending, time);
+	if (settlement.event === 'complete') return (await deleteJobs(session, unchanged)).openings;
+	const state = nextState(job.state, settlement.event) as JobState;
+	if (settlement.event !== 'await')
+		return putBack(session, job, { ...settlement, state }, unchanged);
+	const { checkMs, error } = settlement;
+	issue(
+		session,
+		sql`update flotilla_jobs set state = ${state}, worker = null, check_ms = ${checkMs}, error = ${error} where ${unchanged}`,
+	);
+	return [{ checkMs }];
 }
 
 /** Keeps a job for later, unless it was cancelled while it ran. */
 async function putBack(
 	session: SqlSession,
 	job: Job,
-	{
-		unchanged,
-		changes,
-		holdsKey,
-	}: { readonly unchanged: Sql; readonly changes: Sql; readonly holdsKey: boolean },
+	next: Run & Pick<Ending, 'progress'> & { readonly state: JobState },
+	unchanged: Sql,
 ): Promise<readonly Opening[]> {
+	const { state, dueMs, attempts, error, progress, idempotencyKey, runMs } = next;
 	const { rows } = await session.query(sql`
-		update flotilla_jobs set ${unclaimed}, ${changes} where ${unchanged}
-		returning id, is_cancelled, ${runColumns}, ${openingColumns}`);
+		update flotilla_jobs set ${unclaimed}, state = ${state}, due_ms = ${dueMs}, failed_attempts = ${attempts},
+			error = ${error}, progress = ${progress}, idempotency_key = ${idempotencyKey}, run_ms = ${runMs}
+		where ${unchanged} returning id, is_cancelled, ${runColumns}, ${openingColumns}`);
 	const [row] = rows;
 	if (row === undefined) return [];
+	const holdsKey = holds(state, 'key');
 	if (Number(row.is_cancelled) === 1) {
 		if (holdsKey) return deleteUnfinished(session, row);
 		return (await deleteJobs(session, sql`id = ${job.id}`)).openings;
 	}
-	const own = row.state === 'waiting' || row.state === 'delayed' ? [openingOf(row)] : [];
+	const own = nextState(state, 'fallDue') === undefined ? [] : [openingOf(row)];
 	return holdsKey ? own : [...own, ...(await admitNext(session, job))];
 }
 
@@ -157,5 +142,5 @@ function isOf({ name }: Worker): Sql {
 /** Holds for one claim only: the same worker may have claimed the job again. */
 function isUnchanged({ id, idempotencyKey, attempts, takeovers }: Job, worker: Worker): Sql {
 	return sql`id = ${id} and ${isOf(worker)} and idempotency_key = ${idempotencyKey}
-		and attempts = ${attempts} and takeovers = ${takeovers}`;
+		and failed_attempts = ${attempts} and takeovers = ${takeovers}`;
 }

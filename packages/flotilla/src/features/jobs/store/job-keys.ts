@@ -1,10 +1,11 @@
 import { sql } from '../../../database/statements/sql.ts';
 import type { SqlRow, SqlSession } from '../../../host/database.ts';
 import type { CancelledJob } from '../../../service/job-keys.ts';
+import { nextState } from '../model/job-life.ts';
 import { runColumns } from './handover.ts';
 import { deleteJobs } from './key-order.ts';
-import { storedRejected } from './queue.ts';
-import { type Opening, openingColumns } from './rows.ts';
+import { type Opening, openingColumns, stateOf } from './rows.ts';
+import { cancel, hasFailed, holdsSlot } from './states.ts';
 
 // A unique index allows one row for each `job_key`. These functions run in the transactions of users, and lock that row:
 // a claim skips it until they end, and a claim that came first makes them run again, or wait.
@@ -31,14 +32,11 @@ export async function cancelJob(
 		update flotilla_jobs set job_key = null, is_cancelled = 1,
 			successor_key = case when schedule is not null then ${hasSuccessor ? jobKey : undefined} end
 		where job_key = ${jobKey}
-		returning id, started_ms, ${runColumns}, ${openingColumns}`);
+		returning id, ${runColumns}, ${openingColumns}`);
 	const [row] = rows;
 	if (row === undefined) return { found: 'none', openings: [] };
-	if (row.started_ms !== null) return { found: 'running', openings: [] };
-	const { openings } = await deleteJobs(
-		session,
-		sql`id = ${String(row.id)} and started_ms is null`,
-	);
+	if (nextState(stateOf(row), 'cancel') === undefined) return { found: 'running', openings: [] };
+	const { openings } = await deleteJobs(session, sql`id = ${String(row.id)} and ${cancel.from}`);
 	return { found: 'cancelled', openings, deleted: row };
 }
 
@@ -53,7 +51,7 @@ export async function keepJob(
 ): Promise<boolean> {
 	const { changes } = await session.query(sql`
 		update flotilla_jobs set idempotency_key = case when schedule is null then ${idempotencyKey} else idempotency_key end
-		where job_key = ${jobKey} and state not in ('parked', ${storedRejected})
-			and (started_ms is null or schedule is not null)`);
+		where job_key = ${jobKey} and not (${hasFailed})
+			and (not (${holdsSlot}) or schedule is not null)`);
 	return changes > 0;
 }

@@ -1,34 +1,22 @@
 import { list, type Sql, sql } from '../../../database/statements/sql.ts';
 import type { Dialect, SqlSession } from '../../../host/database.ts';
 import { jobLimits } from '../limits.ts';
-import type { Job, NewJob } from '../model/job.ts';
+import type { Job } from '../model/job.ts';
 import { type Opening, openingColumns, openingOf, skipLocked } from './rows.ts';
+import { admit, holdsKey, holdsOnlyKey, holdsSlot, holdUp } from './states.ts';
 
-// Jobs with one key for one service run in the order of sending, from the time on at which they are due:
-//
-//   delayed ── is due ──> waiting ── an earlier one is waiting or failed, or another has started ──> behind
-//                            ^─────────────────────── that one has gone ───────────────────────────────┘
-//
-// Only waiting jobs are read, so a long queue behind one job costs the others nothing. Senders neither look
+// Jobs with one key for one service run in the order of sending, from the time on at which they are due. Senders neither look
 // at other jobs nor lock them: a claim finds the jobs that have to wait. Should two instances claim jobs of one key at
 // the same moment, a unique index rejects the second.
-
-/** The first state of a job. */
-export function firstState({
-	orderingKey,
-	due,
-}: Pick<NewJob, 'orderingKey' | 'due'>): 'delayed' | 'waiting' {
-	return orderingKey !== undefined && due !== 'now' ? 'delayed' : 'waiting';
-}
 
 /** The entry of a job that holds up `job`, or null. */
 export const leaderOfJob: Sql = sql`coalesce(
 	(select other.entry from flotilla_jobs as other
 		where other.service = job.service and other.ordering_key = job.ordering_key
-			and other.started_ms is not null and other.ordering_key is not null),
+			and other.${holdsSlot} and other.ordering_key is not null),
 	(select earlier.entry from flotilla_jobs as earlier
 		where earlier.service = job.service and earlier.ordering_key = job.ordering_key
-			and earlier.state in ('waiting', 'parked') and earlier.entry < job.entry
+			and earlier.${holdsOnlyKey} and earlier.entry < job.entry
 		limit 1))`;
 
 /**
@@ -46,14 +34,14 @@ export async function putBehind(
 	const { rows } = await session.query(sql`
 		update flotilla_jobs set state = state where entry in (
 			select entry from flotilla_jobs
-			where entry in (${list(leaders)}) and state in ('waiting', 'parked') ${skipLocked(dialect)})
+			where entry in (${list(leaders)}) and ${holdsKey} ${skipLocked(dialect)})
 		returning entry`);
 	const { changes } = await session.query(sql`
-		update flotilla_jobs set state = 'behind' where entry in (
+		update flotilla_jobs set state = ${holdUp.to} where entry in (
 			select job.entry from flotilla_jobs as leader join flotilla_jobs as job
 				on job.service = leader.service and job.ordering_key = leader.ordering_key
-				and job.state = 'waiting' and job.started_ms is null
-				and job.entry > case when leader.started_ms is null then leader.entry else 0 end
+				and job.${holdUp.from}
+				and job.entry > case when leader.${holdsSlot} then 0 else leader.entry end
 			where leader.entry in (${list(rows.map(({ entry }) => Number(entry)))})
 			limit ${jobLimits.orderingBatchSize} ${skipLocked(dialect)})`);
 	return changes;
@@ -66,9 +54,9 @@ export async function admitNext(
 ): Promise<readonly Opening[]> {
 	if (orderingKey === undefined) return [];
 	const { rows } = await session.query(sql`
-		update flotilla_jobs set state = 'waiting' where state = 'behind' and entry = (
+		update flotilla_jobs set state = ${admit.to} where ${admit.from} and entry = (
 			select min(entry) from flotilla_jobs
-			where service = ${service} and ordering_key = ${orderingKey} and state = 'behind')
+			where service = ${service} and ordering_key = ${orderingKey} and ${admit.from})
 		returning ${openingColumns}`);
 	return rows.map(openingOf);
 }

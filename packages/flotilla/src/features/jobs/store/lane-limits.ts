@@ -3,6 +3,7 @@ import { type Sql, sql } from '../../../database/statements/sql.ts';
 import type { Dialect, SqlSession } from '../../../host/database.ts';
 import { jobLimits } from '../limits.ts';
 import { type ClaimRequest, hasConcurrency } from '../model/lanes.ts';
+import { holdsSlot } from './states.ts';
 
 // `flotilla_job_lanes` has a row for each lane that has limits, and one without a version for each that was paused.
 // Instances lock it to claim one after another.
@@ -86,4 +87,36 @@ function rateAllowance(
 	// A later time comes from a clock that was set back, or from a lower rate.
 	const isUsed = usedMs > 0 && usedMs <= (count * 1_000) / perSecond + jobLimits.claimLagMs;
 	return isUsed ? { count: 0, waitMs: usedMs } : { count, waitMs: 0 };
+}
+
+/** Pauses or resumes all versions of a command. @param name Such as `mailer.send`. */
+export async function storePause(
+	session: SqlSession,
+	name: string,
+	isPaused: boolean,
+): Promise<void> {
+	await session.query(sql`
+		insert into flotilla_job_lanes (operation, is_paused) values (${name}, ${Number(isPaused)})
+		on conflict (operation) do update set is_paused = excluded.is_paused`);
+}
+
+/** The lanes of a service, in all its instances. */
+export interface LaneUse {
+	/** The names of the commands that are paused. */
+	readonly paused: ReadonlySet<string>;
+	/** The number of jobs that hold a slot, by lasting address. */
+	readonly slots: ReadonlyMap<string, number>;
+}
+
+export async function readLaneUse(session: SqlSession): Promise<LaneUse> {
+	const [paused, slots] = await Promise.all([
+		session.query(sql`select operation from flotilla_job_lanes where is_paused = 1`),
+		session.query(
+			sql`select operation, count(*) as jobs from flotilla_jobs where ${holdsSlot} group by operation`,
+		),
+	]);
+	return {
+		paused: new Set(paused.rows.map(({ operation }) => String(operation))),
+		slots: new Map(slots.rows.map(({ operation, jobs }) => [String(operation), Number(jobs)])),
+	};
 }

@@ -38,7 +38,7 @@ const retryPolicies: Migration = {
 	sql: 'alter table flotilla_jobs add column retry text;',
 };
 
-/** See `rows.ts`. Jobs of earlier releases have no place, so they are timed, and get one when they are due. */
+/** Jobs of earlier releases have no place. They get one when they are due. */
 const lanes: Migration = {
 	name: 'flotilla-0040-job-lanes',
 	compatible: false,
@@ -150,6 +150,58 @@ drop table flotilla_job_owners;
 `;
 }
 
+/**
+ * `state` names the states of `job-life.ts`. A process of an earlier release that still runs would misread them, so its statements
+ * must fail: they name the column `attempts`, or write a row that the constraint rejects. The lease `jobs` is that of a release
+ * in which one instance ran all jobs.
+ */
+const namedStates: Migration = {
+	name: 'flotilla-0075-job-state-names',
+	compatible: false,
+	sql: inEachDialect(
+		() => `
+alter table flotilla_jobs rename column attempts to failed_attempts;
+update flotilla_jobs set since_version = coalesce(since_version, version), state = case
+	when state = 'parked' then 'failed'
+	when state = 'refused' then 'rejected'
+	when state <> 'waiting' then state
+	when worker is not null and check_ms is not null then 'checking'
+	when worker is not null then 'running'
+	when check_ms is not null then 'awaiting'
+	when place is not null then 'due'
+	when failed_attempts > 0 or ordering_key is not null then 'retrying'
+	else 'delayed' end
+where state not in ('delayed', 'behind') or since_version is null /* flotilla: set-based */;
+alter table flotilla_jobs add constraint flotilla_jobs_state check (case
+	when worker is null then state in ('delayed', 'retrying', 'due', 'behind', 'awaiting', 'failed', 'rejected')
+	else state in ('running', 'checking') end);
+delete from flotilla_leases where name = 'jobs';`,
+	),
+};
+
+/** The conditions are those of `states.ts`, word for word. */
+const stateIndexes: Migration = {
+	name: 'flotilla-0076-job-state-indexes',
+	transaction: false,
+	sql: `
+create index concurrently if not exists flotilla_jobs_by_due_time on flotilla_jobs (due_ms, entry)
+	where state in ('delayed', 'retrying');
+create index concurrently if not exists flotilla_jobs_due on flotilla_jobs (operation, priority, place, entry)
+	where state = 'due';
+create index concurrently if not exists flotilla_jobs_due_by_group on flotilla_jobs (operation, priority, group_key, place, entry)
+	where state = 'due';
+create index concurrently if not exists flotilla_jobs_by_check_time on flotilla_jobs (check_ms)
+	where state = 'awaiting';
+create index concurrently if not exists flotilla_jobs_by_rejection_time on flotilla_jobs (due_ms)
+	where state = 'rejected';
+drop index concurrently if exists flotilla_jobs_timed;
+drop index concurrently if exists flotilla_jobs_in_line;
+drop index concurrently if exists flotilla_jobs_by_group;
+drop index concurrently if exists flotilla_jobs_awaiting;
+drop index concurrently if exists flotilla_jobs_rejected;
+`,
+};
+
 export const jobsMigrations: readonly Migration[] = [
 	table,
 	states,
@@ -160,6 +212,8 @@ export const jobsMigrations: readonly Migration[] = [
 	identities,
 	handovers,
 	tenantKeys,
+	namedStates,
+	stateIndexes,
 ];
 
 function jobsTable(entry: string): string {

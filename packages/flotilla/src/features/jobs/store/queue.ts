@@ -7,15 +7,13 @@ import type { BatchKind, SqlSession } from '../../../host/database.ts';
 import { longestRetryDelayMs, storablePolicy } from '../../../work/retry-policy.ts';
 import { jobLimits } from '../limits.ts';
 import type { NewJob } from '../model/job.ts';
+import { priorities } from '../model/job.ts';
+import { firstState } from '../model/job-life.ts';
 import { jobKeyPrefix, keyOfRun } from '../model/schedule.ts';
-import { firstState } from './key-order.ts';
-import { priorities } from './rows.ts';
+import { hasFailed, holdsSlot, isDelayed, isRejected, shownState } from './states.ts';
 
 /** Rows per insert statement, to save round trips. */
 const rowsAtOnce = 100;
-
-/** The state of a rejected job, as an SQL literal. */
-export const storedRejected: Sql = sql`'refused'`;
 
 /** A new job with its place in line, if it is due, and the worker that claims it, if there is one. */
 export type PlacedJob = NewJob & { readonly place?: number; readonly worker?: string };
@@ -49,7 +47,7 @@ function firstRunMs({ schedule, due }: NewJob): number | undefined {
 
 const intoJobs = sql`
 	insert into flotilla_jobs (id, service, operation, ordering_key, input, context,
-		idempotency_key, priority, state, due_ms, attempts, error, sent_at_ms, schema_version, retry,
+		idempotency_key, priority, state, due_ms, failed_attempts, error, sent_at_ms, schema_version, retry,
 		place, worker, started_ms, group_key, job_key, schedule, version, since_version, run_ms)`;
 
 function rowOf(job: PlacedJob) {
@@ -63,7 +61,7 @@ function rowOf(job: PlacedJob) {
 		context,
 		idempotency_key: firstKeyOf(job),
 		priority: priorities.indexOf(job.priority),
-		state: firstState(job),
+		state: firstState(due === 'now', job.worker !== undefined),
 		// 0 for a job that is due at once: then it is due even if a clock is set back.
 		at_ms: due === 'now' ? 0 : 'atMs' in due ? due.atMs : undefined,
 		after_ms: due !== 'now' && 'afterMs' in due ? due.afterMs : undefined,
@@ -136,9 +134,9 @@ export async function retryFailed(session: SqlSession, now: Sql): Promise<void> 
 	await session.query(
 		setBased(sql`
 		update flotilla_jobs set due_ms = ${now}
-		where state in ('waiting', 'behind') and due_ms > ${now}
-			and (attempts > 0 or ordering_key is not null)
-			and (attempts = 0 or retry is null or due_ms > ${now} + ${longestRetryDelayMs})`),
+		where not (${isDelayed} or ${hasFailed}) and due_ms > ${now}
+			and (failed_attempts > 0 or ordering_key is not null)
+			and (failed_attempts = 0 or retry is null or due_ms > ${now} + ${longestRetryDelayMs})`),
 	);
 }
 
@@ -159,11 +157,6 @@ export interface JobCounts {
 	readonly failed: number;
 }
 
-/** The state of a job as operators and metrics see it, a key of `JobCounts`. */
-export const shownState = (now: Sql): Sql => sql`
-	case when state in ('parked', ${storedRejected}) then 'failed' when attempts > 0 then 'retrying'
-		when due_ms <= ${now} then 'due' else 'delayed' end`;
-
 /** `due_ms` is 0 for a job without a delay, and `at` may lie in the past. */
 const dueSince = sql`case when due_ms > sent_at_ms then due_ms else sent_at_ms end`;
 
@@ -174,7 +167,7 @@ export async function countJobs(
 ): Promise<JobCounts & { readonly waitedMs: number }> {
 	const { rows } = await session.query(sql`
 		select ${shownState(now)} as shown, count(*) as jobs,
-			${now} - min(case when started_ms is null then ${dueSince} end) as waited_ms
+			${now} - min(case when not (${holdsSlot}) then ${dueSince} end) as waited_ms
 		from flotilla_jobs group by 1`);
 	const counts = Object.fromEntries(rows.map(({ shown, jobs }) => [shown, Number(jobs)]));
 	const waitedMs = Number(rows.find(({ shown }) => shown === 'due')?.waited_ms ?? 0);
@@ -189,6 +182,6 @@ export async function deleteRejected(
 ): Promise<void> {
 	await session.query(sql`
 		delete from flotilla_jobs where entry in (
-			select entry from flotilla_jobs where state = ${storedRejected} and due_ms < ${now} - ${retentionMs}
+			select entry from flotilla_jobs where ${isRejected} and due_ms < ${now} - ${retentionMs}
 			limit ${jobLimits.readBatchSize})`);
 }

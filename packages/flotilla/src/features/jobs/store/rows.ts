@@ -3,22 +3,8 @@ import type { WorkOrigin } from '../../../context/identity.ts';
 import { type Sql, sql } from '../../../database/statements/sql.ts';
 import type { Dialect, SqlRow } from '../../../host/database.ts';
 import type { Job } from '../model/job.ts';
-
-// A row of `flotilla_jobs` in the state 'waiting' goes through these phases, each with its own index:
-//
-//   timed ── is due ──> in line ── is claimed ──> running ── has begun a saga ──> awaiting
-//   `due_ms`            `place`                   `worker`   <──── asks again ──── `check_ms`
-//
-// From its claim until its outcome it has `started_ms`, and holds its key and a slot of its lane. A retry is timed again.
-// The other states are those of `key-order.ts`, and those of failed jobs.
-
-// The conditions repeat those of partial indexes, word for word.
-export const isTimed: Sql = sql`state in ('waiting', 'delayed') and place is null and started_ms is null`;
-export const isInLine: Sql = sql`state = 'waiting' and place is not null and started_ms is null`;
-export const isAwaiting: Sql = sql`check_ms is not null and worker is null`;
-
-/** In the order of their stored numbers. */
-export const priorities: readonly Priority[] = ['normal', 'background'];
+import { priorities } from '../model/job.ts';
+import type { JobState } from '../model/job-life.ts';
 
 /** Ends a query so that concurrent transactions get different rows. SQLite has one writer. */
 export function skipLocked(dialect: Dialect): Sql {
@@ -31,25 +17,32 @@ export type Opening =
 	| { readonly dueMs: number }
 	| { readonly checkMs: number };
 
-export const openingColumns: Sql = sql`operation, priority, place, due_ms, check_ms`;
+export const openingColumns: Sql = sql`state, operation, priority, place, due_ms, check_ms`;
 
 /** Where a job that nobody runs can be found. */
 export function openingOf(row: SqlRow): Opening {
-	if (row.check_ms !== null) return { checkMs: Number(row.check_ms) };
-	if (row.place === null) return { dueMs: Number(row.due_ms) };
+	if (row.state === 'awaiting') return { checkMs: Number(row.check_ms) };
+	if (row.state !== 'due') return { dueMs: Number(row.due_ms) };
 	return { operation: String(row.operation), priority: priorityOf(row), place: Number(row.place) };
 }
 
 export const jobColumns: Sql = sql`entry, id, service, operation, ordering_key, input, context, idempotency_key, priority,
-	due_ms, attempts, schema_version, retry, schedule, place, takeovers, progress, started_ms, check_ms,
+	state, due_ms, failed_attempts, schema_version, retry, schedule, place, takeovers, progress, started_ms,
 	version, since_version, run_ms, versioned_key, operator_retries`;
 
+export function stateOf(row: SqlRow): JobState {
+	return row.state as JobState;
+}
+
+/** Reads a job that is claimed, or about to be. */
 export function toJob(row: SqlRow): Job {
+	const state = row.state === 'checking' ? 'checking' : 'running';
 	return {
+		state,
 		id: String(row.id),
 		service: String(row.service),
 		operation: String(row.operation),
-		versions: { version: Number(row.version), since: Number(row.since_version ?? row.version) },
+		versions: { version: Number(row.version), since: Number(row.since_version) },
 		origin: originOfRow(row),
 		orderingKey: textOf(row.ordering_key),
 		input: String(row.input),
@@ -61,11 +54,11 @@ export function toJob(row: SqlRow): Job {
 		schedule: textOf(row.schedule),
 		dueMs: Number(row.due_ms),
 		place: Number(row.place),
-		attempts: Number(row.attempts),
+		attempts: Number(row.failed_attempts),
 		takeovers: Number(row.takeovers),
 		operatorRetries: Number(row.operator_retries),
 		progress: textOf(row.progress),
-		sagaSinceMs: row.check_ms === null ? undefined : Number(row.started_ms),
+		sagaSinceMs: state === 'checking' ? Number(row.started_ms) : undefined,
 	};
 }
 

@@ -3,7 +3,7 @@ import { sql } from '../../../database/statements/sql.ts';
 import type { SqlSession } from '../../../host/database.ts';
 import type { StoredCommands } from '../../../service/stored-commands.ts';
 import { commandOfRow } from '../../../service/stored-commands.ts';
-import { storedRejected } from './queue.ts';
+import { hasFailed } from './states.ts';
 
 /**
  * Finds a job that could only fail: this version of its sender no longer needs its command, or the command
@@ -22,7 +22,7 @@ export async function findUnreadable(
 		select id, job.operation, input, schema_version, version, since_version
 		from (
 			select operation, min(entry) as oldest, max(entry) as newest from flotilla_jobs
-			where state not in ('parked', ${storedRejected}) and id not like 'every/%'
+			where not (${hasFailed}) and id not like 'every/%'
 			group by operation, version, since_version, schema_version
 		) as ends join flotilla_jobs as job on job.entry in (oldest, newest)
 		order by entry`);
@@ -30,7 +30,7 @@ export async function findUnreadable(
 		const { id, operation, input, version, since_version: since } = row;
 		const schemaVersion = Number(row.schema_version);
 		const job = `The job ${commandOfRow(row)} ${id} of '${sender}' has not ended`;
-		const versions = { version: Number(version), since: Number(since ?? version), schemaVersion };
+		const versions = { version: Number(version), since: Number(since), schemaVersion };
 		const found = commands.find(String(operation), versions);
 		if (found === undefined) return `${job}, but this version does not need that command.`;
 		if ('problem' in found) return `${job}, but ${found.problem}.`;

@@ -1,9 +1,9 @@
 import { type Sql, sql } from '../../../database/statements/sql.ts';
 import type { SqlRow, SqlSession } from '../../../host/database.ts';
-import { allOf, isAwaiting, isInLine, isTimed, type Opening, priorities, timeOf } from './rows.ts';
-
-/** The beginning of the names of workers, and so of their leases. */
-export const workerPrefix = 'jobs';
+import { isAlive } from '../../../work/workers.ts';
+import { priorities } from '../model/job.ts';
+import { allOf, type Opening, timeOf } from './rows.ts';
+import { holdsSlot, isAwaiting, isDue, isTimed } from './states.ts';
 
 /** The small facts that every instance reads at each poll. */
 export interface Poll {
@@ -14,9 +14,10 @@ export interface Poll {
 	readonly leases: readonly SqlRow[];
 }
 
-export async function poll(session: SqlSession, now: Sql): Promise<Poll> {
+/** @param isWorker The condition that selects the leases of workers. */
+export async function poll(session: SqlSession, now: Sql, isWorker: Sql): Promise<Poll> {
 	const { rows } = await session.query(sql`
-		select 'lease' as kind, name, holder, renewal from flotilla_leases where name like ${`${workerPrefix}%`}
+		select 'lease' as kind, name, holder, renewal from flotilla_leases where ${isWorker}
 		union all select 'paused', operation, '', 0 from flotilla_job_lanes where is_paused = 1
 		union all select 'now', '', '', ${now}`);
 	const {
@@ -49,12 +50,12 @@ export function showsJobs({ openings, gone, own }: Survey): boolean {
 	return openings.some(hasTime) || gone.length + own.length > 0;
 }
 
-const firstLane = sql`select min(operation) from flotilla_jobs where ${isInLine}`;
+const firstLane = sql`select min(operation) from flotilla_jobs where ${isDue}`;
 
 const heads = priorities.map(
 	(_, priority) => sql`
 		select 'head' as kind, name, cast(${priority} as bigint) as number, (
-			select min(place) from flotilla_jobs where ${isInLine} and operation = name and priority = ${priority}) as time
+			select min(place) from flotilla_jobs where ${isDue} and operation = name and priority = ${priority}) as time
 		from lanes where name is not null`,
 );
 
@@ -67,14 +68,13 @@ export async function survey(session: SqlSession, worker: string): Promise<Surve
 		${allOf(heads)}
 		union all select 'started', name, (
 			select count(*) from (
-				select 1 from flotilla_jobs where operation = name and started_ms is not null limit 1024) as slots), null
+				select 1 from flotilla_jobs where operation = name and ${holdsSlot} limit 1024) as slots), null
 			from lanes where name is not null
 		union all select 'due', '', 0, (select min(due_ms) from flotilla_jobs where ${isTimed})
 		union all select 'check', '', 0, (select min(check_ms) from flotilla_jobs where ${isAwaiting})
 		union all select 'own', id, 0, null from flotilla_jobs where worker = ${worker}
 		union all select distinct 'gone', worker, 0, 0 from flotilla_jobs
-			where worker is not null and worker <> ${worker}
-				and not exists (select 1 from flotilla_leases where name = worker)`);
+			where worker is not null and worker <> ${worker} and not ${isAlive(sql`worker`)}`);
 	const kinds = Object.groupBy(rows, ({ kind }) => String(kind));
 	const { head = [], started = [], due = [], check = [], own = [], gone = [] } = kinds;
 	const lines = head

@@ -3,8 +3,8 @@ import { callHandler } from '../../../admin/testing-handlers.ts';
 import type { LaneOptions } from '../../../contract/definition.ts';
 import { SqliteDatabase } from '../../../database/sqlite/sqlite-database.ts';
 import { withoutConcurrently } from '../../../database/statements/portable-sql.ts';
-import { sql } from '../../../database/statements/sql.ts';
-import type { SqlSession } from '../../../host/database.ts';
+import { type Sql, sql } from '../../../database/statements/sql.ts';
+import type { SqlRow, SqlSession } from '../../../host/database.ts';
 import { endOfTurn } from '../../../node/end-of-turn.ts';
 import { nodeHost } from '../../../node/node-host.ts';
 import { NodeSqliteConnection } from '../../../node/sqlite-connection.ts';
@@ -35,13 +35,13 @@ export class Store {
 	#sent = 0;
 	#memory: LaneMemory = {};
 
-	/** @param before Runs before the migration that adds lanes. */
-	constructor(before = '') {
+	/** @param before Scripts, by the name of the migration before which they run. */
+	constructor(before: Readonly<Record<string, string>> = {}) {
 		const driver = new DatabaseSync(':memory:');
 		driver.function('seen', () => ++this.#rowsSeen);
 		driver.exec('create table flotilla_leases (name text primary key)');
 		for (const { name, sql: text } of jobsMigrations) {
-			if (name.endsWith('job-lanes')) driver.exec(before);
+			driver.exec(before[name] ?? '');
 			driver.exec(withoutConcurrently(typeof text === 'string' ? text : text.sqlite));
 		}
 		driver.exec('create view counted_jobs as select * from flotilla_jobs where seen()');
@@ -78,7 +78,11 @@ export class Store {
 	}
 
 	/** Puts the due jobs in line, and claims some. */
-	async claim(count = 64, options: LaneOptions = {}): Promise<Claim> {
+	async claim(
+		count = 64,
+		options: LaneOptions = {},
+		{ admitsDue = true }: { readonly admitsDue?: boolean } = {},
+	): Promise<Claim> {
 		const from = { place: 0, entry: 0 };
 		const request = {
 			operation,
@@ -88,7 +92,10 @@ export class Store {
 			options,
 			memory: this.#memory,
 		} as const;
-		const { claims } = await this.#turn({ dueFromMs: 0, requests: [request] });
+		const { claims } = await this.turn({
+			dueFromMs: admitsDue ? 0 : undefined,
+			requests: [request],
+		});
 		const claim = claims.get(request) as Claim;
 		this.#memory = { ...this.#memory, ...claim.memory };
 		return claim;
@@ -102,15 +109,19 @@ export class Store {
 			jobs.push(...claim.jobs);
 			isEmpty = claim.rest === undefined;
 		}
-		await this.#turn({ unstarted: jobs.map(({ id }) => id) });
+		await this.turn({ unstarted: jobs.map(({ id }) => id) });
 		return jobs.sort((left, right) => Number(left.id) - Number(right.id));
 	}
 
 	/** Claims a job if necessary, and records the end of its call. */
 	async end(job: Job, decision: Decision | Awaiting): Promise<void> {
-		const claim = sql`update flotilla_jobs set worker = 'worker', started_ms = ${this.nowMs} where id = ${job.id}`;
+		const claim = sql`update flotilla_jobs set state = 'running', worker = 'worker', started_ms = ${this.nowMs} where id = ${job.id}`;
 		await this.#transaction((session) => session.query(claim));
-		await this.#turn({ endings: [{ job, decision, progress: undefined, schedule: undefined }] });
+		await this.turn({ endings: [{ job, decision, progress: undefined, schedule: undefined }] });
+	}
+
+	async query(statement: Sql): Promise<readonly SqlRow[]> {
+		return (await this.#transaction((session) => session.query(statement))).rows;
 	}
 
 	survey(): Promise<Survey> {
@@ -133,7 +144,7 @@ export class Store {
 		return this.#rowsSeen;
 	}
 
-	#turn(turn: Partial<Turn>): Promise<TurnResult> {
+	turn(turn: Partial<Turn>): Promise<TurnResult> {
 		const worker = {
 			name: 'worker',
 			isAlive: sql`1 = 1`,

@@ -1,19 +1,13 @@
 import { sql } from '../../../database/statements/sql.ts';
 import type { SqlSession } from '../../../host/database.ts';
 import { jobLimits } from '../limits.ts';
+import type { Ending } from '../model/ending.ts';
 import type { Job } from '../model/job.ts';
 import type { Claim, ClaimRequest } from '../model/lanes.ts';
 import { claimAwaiting, claimJobs, type Worker } from './claim.ts';
-import { type Ending, recordEndings, recordProgress, releaseUnstarted } from './endings.ts';
-import {
-	isAwaiting,
-	isTimed,
-	type Opening,
-	openingColumns,
-	openingOf,
-	skipLocked,
-	timeOf,
-} from './rows.ts';
+import { recordEndings, recordProgress, releaseUnstarted } from './endings.ts';
+import { type Opening, openingColumns, openingOf, skipLocked, timeOf } from './rows.ts';
+import { fallDue, isAwaiting, isTimed } from './states.ts';
 
 /** All that an instance has to write to a queue. It takes one transaction, so the jobs of a busy queue share their commits. */
 export interface Turn {
@@ -84,7 +78,7 @@ async function admitDue(
 	const timed = sql`from flotilla_jobs where ${isTimed} and due_ms >= ${fromMs}`;
 	const [admitted, { rows }] = await Promise.all([
 		session.query(sql`
-			update flotilla_jobs set state = 'waiting', place = ${now} where entry in (
+			update flotilla_jobs set state = ${fallDue.to}, place = ${now} where entry in (
 				select entry ${timed} and due_ms <= ${now}
 				order by due_ms, entry limit ${jobLimits.orderingBatchSize} ${skipLocked(dialect)})
 			returning ${openingColumns}`),

@@ -4,8 +4,8 @@ import type { Operation } from '../../../contract/compile-operations.ts';
 import { errorText } from '../../../errors/error-text.ts';
 import type { ServedVersions } from '../../../service/served-versions.ts';
 import { readerOf } from '../../../service/stored-commands.ts';
-import { type BegunSaga, inputOf } from '../store/rows.ts';
 import { incompatible } from './incompatibility.ts';
+import { type BegunSaga, inputOf } from './stored-saga.ts';
 
 /**
  * The input of a saga as the handler of this version takes it.

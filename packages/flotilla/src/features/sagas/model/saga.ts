@@ -7,6 +7,15 @@ import type { Journal } from './journal.ts';
 import { outageOf } from './outage.ts';
 import type { Suspension } from './waits.ts';
 
+/**
+ * The state of a saga, as its row stores it. `expected`: it has signals, but has not started. `waiting`: for a time, a signal
+ * or a child. The outcome of one that has `ended` says how.
+ */
+export type SagaState = 'expected' | 'running' | 'waiting' | 'compensating' | 'failed' | 'ended';
+
+/** The outcome of a saga that has completed. Any other one is a `Rejection` as JSON. */
+export const completedOutcome = 'completed';
+
 /** Why a saga is compensated, which is also the result of its command. */
 export type Rejection =
 	| { readonly code: string; readonly data: unknown }

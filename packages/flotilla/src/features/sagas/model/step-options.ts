@@ -10,10 +10,10 @@ import {
 	problemOfRetryPolicy,
 	type RetryPolicy,
 } from '../../../work/retry-policy.ts';
-import type { StepPlan } from '../runner/attempt.ts';
-import { inputOf } from '../store/rows.ts';
 import { storedInput } from './input-checks.ts';
-import type { StoredCommand } from './journal.ts';
+import type { StoredCommand, StoredCompensation } from './journal.ts';
+import type { ResultType } from './step-result.ts';
+import { inputOf } from './stored-saga.ts';
 
 /** The options of `s.step` and `s.tx`, as plain JavaScript may give them. */
 export interface GivenOptions {
@@ -23,6 +23,16 @@ export interface GivenOptions {
 	readonly compensateWith?: (commands: object, result: unknown) => unknown;
 	readonly retry?: RetryPolicy;
 	readonly timeoutMs?: number;
+}
+
+/** The options of `s.step` and `s.tx`, after they were checked. */
+export interface StepPlan {
+	readonly type?: ResultType | undefined;
+	/** Its second argument is the handle of the transaction, or a `SagaStep`. */
+	readonly compensate?: ((result: unknown, handle: never) => unknown) | undefined;
+	readonly compensationFor?: ((result: unknown) => StoredCompensation) | undefined;
+	readonly retry?: RetryPolicy | undefined;
+	readonly timeoutMs?: number | undefined;
 }
 
 export interface StepOptionsParts {

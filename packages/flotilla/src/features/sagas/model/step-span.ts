@@ -2,7 +2,7 @@ import { isDeclaredError } from '../../../contract/declared-error.ts';
 import { isFlotillaError } from '../../../errors/flotilla-error.ts';
 import { telemetryLimits } from '../../../telemetry/limits.ts';
 import type { SpanShape } from '../../../telemetry/spans.ts';
-import { partNameOf } from './stored-names.ts';
+import { partNameOf } from './step-parts.ts';
 
 interface Step {
 	readonly saga: string;

@@ -7,11 +7,12 @@ import type { SagaStep } from '../../../service/saga.ts';
 import type { RetryPolicy } from '../../../work/retry-policy.ts';
 import { sagaLimits } from '../limits.ts';
 import { type Incompatibility, incompatibilityOf, incompatible } from '../model/incompatibility.ts';
-import type { Change, Entry, Journal, StoredCompensation } from '../model/journal.ts';
+import type { Change, Entry, Journal } from '../model/journal.ts';
 import { Replay, type ResultReader } from '../model/replay.ts';
 import type { Ending, StepFailure } from '../model/saga.ts';
-import { anyResult, type ResultType, readResult, storedResult } from '../model/step-result.ts';
-import { compensationOf } from '../model/stored-names.ts';
+import type { StepPlan } from '../model/step-options.ts';
+import { compensationOf } from '../model/step-parts.ts';
+import { anyResult, readResult, storedResult } from '../model/step-result.ts';
 import type { WatchedPromise } from '../model/watched-promise.ts';
 import { type Compensate, Compensations, type CompensationsParts } from './compensations.ts';
 import { JournalWriter, type JournalWriterParts } from './journal-writer.ts';
@@ -34,16 +35,6 @@ export interface AttemptParts extends OpenWaitsParts, JournalWriterParts, Compen
 		readonly mayHaveEffect: boolean;
 	};
 	readonly limits: Limits;
-}
-
-/** The options of `s.step` and `s.tx`, after they were checked. */
-export interface StepPlan {
-	readonly type?: ResultType | undefined;
-	/** Its second argument is the handle of the transaction, or a `SagaStep`. */
-	readonly compensate?: ((result: unknown, handle: never) => unknown) | undefined;
-	readonly compensationFor?: ((result: unknown) => StoredCompensation) | undefined;
-	readonly retry?: RetryPolicy | undefined;
-	readonly timeoutMs?: number | undefined;
 }
 
 /** The value of a step that has begun, once an attempt has failed after calling a command. */

@@ -7,10 +7,10 @@ import type { ServedVersions } from '../../../service/served-versions.ts';
 import { incompatible } from '../model/incompatibility.ts';
 import { parentOption } from '../model/input-checks.ts';
 import type { Entry } from '../model/journal.ts';
-import type { BegunSaga } from '../store/rows.ts';
+import { readResponse, settledOf } from '../model/response.ts';
+import type { BegunSaga } from '../model/stored-saga.ts';
 import { childSignal } from '../store/signals.ts';
 import type { Attempt } from './attempt.ts';
-import { readResponse, settledOf } from './await-result.ts';
 
 interface StartingTransaction {
 	readonly startSaga: Readonly<Record<string, (...args: unknown[]) => Promise<StartedSaga>>>;

@@ -1,12 +1,11 @@
 import type { Logger } from '../../../call/logger.ts';
 import { separateReads } from '../../../database/session/single-statement.ts';
-import { type Sql, sql } from '../../../database/statements/sql.ts';
 import type { Clock } from '../../../host/clock.ts';
-import type { Database, SqlSession } from '../../../host/database.ts';
+import type { Database } from '../../../host/database.ts';
 import type { Gauge } from '../../../telemetry/series.ts';
 import type { Telemetry } from '../../../telemetry/telemetry.ts';
 import { sagaLimits } from '../limits.ts';
-import { sagaStateOf } from '../model/stored-names.ts';
+import { type Counted, countSagas } from '../store/status.ts';
 
 const states = ['running', 'compensating', 'retrying', 'failed'] as const;
 
@@ -17,13 +16,6 @@ export interface SagaCountParts {
 	/** The commands of this version, by address. */
 	readonly commands: ReadonlyMap<string, unknown>;
 	readonly log: Logger;
-}
-
-interface Counted {
-	/** One of `states`, or `expected`. */
-	readonly state: string;
-	readonly operation: string;
-	readonly sagas: number;
 }
 
 /** Counts the sagas of a service at intervals. The more of them sleep, the less often those are counted. */
@@ -62,8 +54,8 @@ export class SagaCount {
 		const countsAll = nowMs - this.#asleepCountedMs >= sumOf(this.#asleep);
 		const session = separateReads(database);
 		const [awake, asleep] = await Promise.all([
-			countSagas(session, sql`'running', 'undoing', 'blocked'`),
-			countsAll ? countSagas(session, sql`'sleeping', 'expected'`) : this.#asleep,
+			countSagas(session, 'awake'),
+			countsAll ? countSagas(session, 'asleep') : this.#asleep,
 		]);
 		this.#asleep = asleep;
 		if (countsAll) this.#asleepCountedMs = nowMs;
@@ -93,19 +85,6 @@ export class SagaCount {
 		this.#missing.add(operation);
 		this.#parts.log.warn('sagas wait for a version that has their command', { operation });
 	}
-}
-
-/** Counts the sagas in some stored states, by their state and command. */
-async function countSagas(session: SqlSession, stored: Sql): Promise<readonly Counted[]> {
-	const { rows } = await session.query(sql`
-		select case when state = 'sleeping' then 'running' when state = 'running' and attempts > 0 then 'retrying'
-			else state end as shown, operation, count(*) as sagas
-		from flotilla_sagas where state in (${stored}) group by 1, 2`);
-	return rows.map(({ shown, operation, sagas }) => ({
-		state: sagaStateOf(shown),
-		operation: String(operation),
-		sagas: Number(sagas),
-	}));
 }
 
 function sumOf(counts: readonly Counted[]): number {

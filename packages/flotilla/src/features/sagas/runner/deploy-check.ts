@@ -1,12 +1,9 @@
 import { lastingAddress } from '../../../context/identity.ts';
-import { list, type Sql, sql } from '../../../database/statements/sql.ts';
 import { FlotillaError } from '../../../errors/flotilla-error.ts';
-import type { Database, SqlSession } from '../../../host/database.ts';
+import type { Database } from '../../../host/database.ts';
 import { sagaLimits } from '../limits.ts';
-import { incompatibleText } from '../model/incompatibility.ts';
 import type { CodeVersions } from '../store/code-versions.ts';
-import { type StoredSaga, toSaga, withJournals } from '../store/rows.ts';
-import { isUnfinished, isUnfinishedById } from '../store/shown-state.ts';
+import { readOpenSagas, sample } from '../store/sample.ts';
 import { checkReplay, type ReplayCheckParts } from './replay-check.ts';
 
 /** Sagas that an error or a log line names. */
@@ -54,34 +51,6 @@ export async function checkSagasAtStart(
 	warn('sagas wait for a version that can continue them', found.incompatible);
 	warn('sagas wait for the newer version that has run them', found.newer);
 	warn('sagas could not be checked against this version', found.unchecked);
-}
-
-/** Chooses at most `count` sagas. If there are more, it takes one for each shape of a journal first. */
-async function sample(session: SqlSession, count: number): Promise<readonly string[]> {
-	const isCandidate = sql`${isUnfinished} and error not like ${`%${incompatibleText}%`}`;
-	const idsOf = async (query: Sql): Promise<string[]> =>
-		(await session.query(query)).rows.map(({ id }) => String(id));
-	const some = await idsOf(
-		sql`select id from flotilla_sagas where ${isCandidate} limit ${count + 1}`,
-	);
-	if (some.length <= count) return some;
-	const kinds = await idsOf(sql`
-		select min(id) as id from flotilla_sagas where ${isCandidate}
-		group by operation, version, schema_version, shape limit ${count}`);
-	return [...new Set([...kinds, ...some])].slice(0, count);
-}
-
-/** Reads those of some sagas that have not ended, with their journals. */
-async function readOpenSagas(
-	session: SqlSession,
-	ids: readonly string[],
-): Promise<readonly StoredSaga[]> {
-	const { rows } = await session.query(sql`
-		select * from flotilla_sagas where id in (${list(['', ...ids])}) and ${isUnfinishedById} order by id`);
-	return withJournals(
-		session,
-		rows.map((row) => toSaga(row)),
-	);
 }
 
 function rejected(service: string, problems: readonly string[]): FlotillaError {

@@ -13,7 +13,7 @@ import { CodeDigests } from '../model/code-digests.ts';
 import { checkName, storedInput } from '../model/input-checks.ts';
 import type { Journal } from '../model/journal.ts';
 import { type GivenOptions, planOf, type StepOptionsParts } from '../model/step-options.ts';
-import type { BegunSaga, OwnedSaga } from '../store/rows.ts';
+import type { BegunSaga, OwnedSaga } from '../model/stored-saga.ts';
 import type { Attempt } from './attempt.ts';
 import { runChild } from './child-saga.ts';
 import { waitForAnySignal, waitForSignal } from './signal-waits.ts';

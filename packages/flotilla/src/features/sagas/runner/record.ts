@@ -18,11 +18,12 @@ import { incompatible } from '../model/incompatibility.ts';
 import { type Changes, Journal } from '../model/journal.ts';
 import { outageOf } from '../model/outage.ts';
 import type { Decision } from '../model/saga.ts';
-import { completedOutcome } from '../model/stored-names.ts';
+import { completedOutcome } from '../model/saga.ts';
+import type { OwnedSaga } from '../model/stored-saga.ts';
 import type { Suspension, WaitInputs } from '../model/waits.ts';
 import { compensateChild } from '../store/interventions.ts';
 import { type CallerRecord, inputDigestOf, type ResponseParts, respond } from '../store/respond.ts';
-import { lostSaga, type NextState, type OwnedSaga, renewSaga, writeSaga } from '../store/rows.ts';
+import { lostSaga, type NextState, renewSaga, writeSaga } from '../store/rows.ts';
 import { readOutside } from '../store/signals.ts';
 import { writeOverflow } from './journal-writer.ts';
 import type { SagaCalls } from './step-calls.ts';
@@ -117,7 +118,7 @@ export class SagaRecorder {
 			case 'reject':
 				return this.#end(saga, journal, decision, calls);
 			case 'wait': {
-				const state = saga.rejection === undefined ? 'sleeping' : 'compensating';
+				const state = saga.rejection === undefined ? 'waiting' : 'compensating';
 				return this.#enter(saga, journal, { state, suspension: decision, shape: journal.shape });
 			}
 			case 'continue':

@@ -5,7 +5,7 @@ import type { ResultCipher } from '../../../work/result-cipher.ts';
 import { decryptedEntries } from '../model/encrypted-journal.ts';
 import { incompatibilityOf } from '../model/incompatibility.ts';
 import { Journal } from '../model/journal.ts';
-import type { StoredSaga } from '../store/rows.ts';
+import type { StoredSaga } from '../model/stored-saga.ts';
 import { Attempt } from './attempt.ts';
 import type { Attempts } from './handle.ts';
 import { SagaCalls, type SagaCallsParts, type SagaCommand } from './step-calls.ts';

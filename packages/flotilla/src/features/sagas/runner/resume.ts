@@ -5,6 +5,7 @@ import { BackgroundTask } from '../../../host/background-task.ts';
 import type { Clock } from '../../../host/clock.ts';
 import type { Database } from '../../../host/database.ts';
 import type { Limits } from '../../../limits.ts';
+import type { Workers } from '../../../work/workers.ts';
 import { sagaLimits } from '../limits.ts';
 import { keyOf } from '../model/places.ts';
 import type { CodeVersions } from '../store/code-versions.ts';
@@ -19,16 +20,12 @@ import {
 } from '../store/idle-sagas.ts';
 import { sweepSagas } from '../store/sweep.ts';
 import type { SagaCount } from './count.ts';
-import type { SagaOwners } from './owners.ts';
 import type { SagaRunner } from './run.ts';
 import type { SagaStarter } from './start.ts';
 
-export interface SagaKeeperParts {
+export interface SagaResumerParts {
 	readonly database: Database;
-	/** The unique name of this instance. */
-	readonly owner: string;
-	/** The instances that share the database; `undefined` when there is only this one. */
-	readonly owners: SagaOwners | undefined;
+	readonly workers: Workers;
 	readonly runner: SagaRunner;
 	readonly starter: SagaStarter;
 	readonly count: SagaCount;
@@ -46,8 +43,8 @@ export interface SagaKeeperParts {
  * Takes the sagas that nobody runs: those that have waited long enough, and those of instances that are gone. It is
  * the only way for a saga to resume after a crash, a failure, a delay or a lost database response.
  */
-export class SagaKeeper {
-	readonly #parts: SagaKeeperParts;
+export class SagaResumer {
+	readonly #parts: SagaResumerParts;
 	readonly #task: BackgroundTask;
 	/** The time of the last poll. An earlier one next means that the clock was set back. */
 	#polledAtMs = Number.NEGATIVE_INFINITY;
@@ -55,7 +52,7 @@ export class SagaKeeper {
 	#comparedAtMs = Number.NEGATIVE_INFINITY;
 	#hasMoreToSweep = false;
 
-	constructor(parts: SagaKeeperParts) {
+	constructor(parts: SagaResumerParts) {
 		this.#parts = parts;
 		this.#task = new BackgroundTask({
 			clock: parts.clock,
@@ -91,14 +88,14 @@ export class SagaKeeper {
 	async close(): Promise<void> {
 		this.drain();
 		await this.#task.close();
-		const { database, owner, runner } = this.#parts;
+		const { database, workers, runner } = this.#parts;
 		const ownsSagas = runner.count > 0;
 		await runner.close();
 		if (ownsSagas) {
 			// If this fails, the others wait for the end of the lease.
-			await database.transaction((session) => releaseSagas(session, owner)).catch(() => {});
+			await database.transaction((session) => releaseSagas(session, workers.name)).catch(() => {});
 		}
-		await this.#parts.owners?.leave();
+		await workers.leave();
 	}
 
 	/** Returns the time until the next poll. Most services have no sagas, and need one statement for it. */
@@ -135,13 +132,12 @@ export class SagaKeeper {
 
 	/** Takes idle sagas, as far as there is room. Returns the time until the next poll. */
 	async #takeIdle(): Promise<number> {
-		const { database, owner, owners, runner, commands, version, clock } = this.#parts;
+		const { database, workers, runner, commands, version, clock } = this.#parts;
 		await this.#parts.versions.remember();
-		const living = (await owners?.find()) ?? [];
-		const others = living.filter((one) => one !== owner);
+		await workers.poll();
 		const limit = runner.count + sagaLimits.takeoverBatchSize;
 		const fullLanes = runner.places.full(clock.monotonicMs());
-		const by = { others, fullLanes, limit, version, commands: [...commands.keys()] };
+		const by = { workers, fullLanes, limit, version, commands: [...commands.keys()] };
 		const now = sharedNow(database, clock);
 		const { found, nowMs, nextMs } = await database.snapshot(
 			(session) => findIdleSagas(session, { now, ...by }),
@@ -152,11 +148,6 @@ export class SagaKeeper {
 		// Checked after the query: a saga that it has found may have started here in the meantime.
 		const idle = found.filter((saga) => this.#isIdle(saga));
 		const sagas = this.#withRoom(idle).slice(0, sagaLimits.takeoverBatchSize);
-		if (sagas.some((saga) => saga.owner !== '')) {
-			// An idle instance is no member. It may have entered and begun a saga between the two reads.
-			const members = (await owners?.find()) ?? [];
-			if (members.some((one) => !living.includes(one))) return 0;
-		}
 		if (sagas.length > 0) await this.#take(sagas);
 		const mayBeMore = found.length === limit || sagas.length === sagaLimits.takeoverBatchSize;
 		if (mayBeMore && (idle.length === 0 || sagas.length > 0)) this.#task.wake();
@@ -166,11 +157,11 @@ export class SagaKeeper {
 	}
 
 	/** Whether a saga neither runs here nor is about to. Aborts one that runs here and was cancelled. */
-	#isIdle({ id, epoch, owner }: IdleSaga): boolean {
+	#isIdle({ id, epoch, worker }: IdleSaga): boolean {
 		const { runner, starter } = this.#parts;
 		const running = runner.epochOf(id);
 		if (running !== undefined && running < epoch) runner.abort(id);
-		return running === undefined && !(owner !== '' && starter.isStarting(id));
+		return running === undefined && !(worker !== '' && starter.isStarting(id));
 	}
 
 	#withRoom(sagas: readonly IdleSaga[]): readonly IdleSaga[] {
@@ -182,10 +173,10 @@ export class SagaKeeper {
 	}
 
 	async #take(sagas: readonly IdleSaga[]): Promise<void> {
-		const { database, owner, owners, runner } = this.#parts;
-		await owners?.enter();
+		const { database, workers, runner } = this.#parts;
+		await workers.enter();
 		const taken = await database.transaction(
-			(session) => takeSagas(session, sagas, owner),
+			(session) => takeSagas(session, sagas, workers.name),
 			'read-committed',
 		);
 		for (const stored of taken) if (this.#task.isActive) runner.run(stored);

@@ -17,8 +17,9 @@ import { incompatibilityOf, incompatible } from '../model/incompatibility.ts';
 import { type Changes, Journal, type StoredCommand } from '../model/journal.ts';
 import { Places } from '../model/places.ts';
 import { type Decision, decide, type Ending } from '../model/saga.ts';
-import { compensationOf } from '../model/stored-names.ts';
-import { isLostSaga, lostSaga, type OwnedSaga, type StoredSaga, writeSaga } from '../store/rows.ts';
+import { compensationOf } from '../model/step-parts.ts';
+import type { OwnedSaga, StoredSaga } from '../model/stored-saga.ts';
+import { isLostSaga, lostSaga, writeSaga } from '../store/rows.ts';
 import { Attempt } from './attempt.ts';
 import type { Attempts } from './handle.ts';
 import type { SagaRecorder } from './record.ts';
@@ -66,7 +67,7 @@ export class SagaRunner {
 	constructor(parts: SagaRunnerParts) {
 		this.#parts = parts;
 		this.places = new Places(parts.limits.sagaConcurrency);
-		// The keeper resumes them from their stored journals.
+		// The resumer resumes them from their stored journals.
 		parts.unit.database.continuity?.onBreak(() => {
 			for (const { saga } of this.#running.values()) this.abort(saga.id);
 		});
@@ -149,7 +150,7 @@ export class SagaRunner {
 		if (isLostSaga(error) || this.#isClosed) return false;
 		host.onState?.('saga.outcome-unsaved');
 		log.warn('a saga could not be recorded', { saga: id, operation, error: String(error) });
-		// The retry delay was not stored either, so without this sleep the keeper would resume the saga at once.
+		// The retry delay was not stored either, so without this sleep the resumer would resume the saga at once.
 		await sleep(host.clock, databaseLimits.pollIntervalMs, undefined);
 		return false;
 	}

@@ -15,21 +15,22 @@ import { StoredCommands } from '../../../service/stored-commands.ts';
 import type { CommandRunner } from '../../../work/command.ts';
 import type { DeferredResults } from '../../../work/deferred-results.ts';
 import type { UnitOfWork } from '../../../work/unit-of-work.ts';
+import { Workers } from '../../../work/workers.ts';
 import type { AdministeredSagas } from '../admin/administration.ts';
 import { isSagaId } from '../model/input-checks.ts';
+import type { BegunSaga } from '../model/stored-saga.ts';
 import { CodeVersions } from '../store/code-versions.ts';
 import { sagaIds } from '../store/earlier-ids.ts';
 import { findLiving } from '../store/idle-sagas.ts';
 import { terminateSagas } from '../store/interventions.ts';
 import type { CallerRecord } from '../store/respond.ts';
-import type { BegunSaga } from '../store/rows.ts';
-import { awaitResult, endKey, readStatus, sagaNotFound } from './await-result.ts';
+import { readStatus } from '../store/status.ts';
+import { awaitResult, endKey, sagaNotFound } from './await-result.ts';
 import { SagaCount } from './count.ts';
 import { checkSagasAtStart } from './deploy-check.ts';
 import { type Attempts, type HandleParts, handlePartsOf, orchestrate } from './handle.ts';
-import { SagaOwners } from './owners.ts';
 import { SagaRecorder } from './record.ts';
-import { SagaKeeper } from './resume.ts';
+import { SagaResumer } from './resume.ts';
 import { SagaRunner } from './run.ts';
 import { SagaStarter } from './start.ts';
 import { behindMiddleware } from './start-middleware.ts';
@@ -49,9 +50,16 @@ export interface RunningService {
 	readonly withMiddleware: WithMiddleware;
 }
 
-/** The sagas of one service in this process. */
+/**
+ * The sagas of one service in this process. A saga passes through these files:
+ *
+ * 1. `start.ts` inserts it.
+ * 2. `run.ts` runs its code, in an `attempt.ts`, until it ends, fails or waits.
+ * 3. `record.ts` stores what `decide` makes of that.
+ * 4. `resume.ts` takes it again when it is due or its worker has died, and continues with 2.
+ */
 export class ServiceSagas {
-	readonly keeper: SagaKeeper;
+	readonly resumer: SagaResumer;
 	readonly administered: AdministeredSagas;
 	readonly #database: Database;
 	readonly #ids: TenantIds;
@@ -84,13 +92,15 @@ export class ServiceSagas {
 			commands,
 			attempts,
 		};
-		const owner = `${peers.instance}/${uuidV7(clock, host.random)}`;
-		const isBusy = (): boolean => this.keeper.isBusy;
-		const owners =
-			database.kind !== 'embedded'
-				? new SagaOwners({ database, clock, name: owner, leaseMs: limits.leaseMs, isBusy })
-				: undefined;
-		const released = (): void => this.keeper.wake();
+		const workers = new Workers({
+			database,
+			clock,
+			group: 'sagas',
+			id: `${peers.instance}/${uuidV7(clock, host.random)}`,
+			leaseMs: limits.leaseMs,
+			onDemand: { isBusy: () => this.resumer.isBusy },
+		});
+		const released = (): void => this.resumer.wake();
 		const count = new SagaCount(common);
 		const recorder = new SagaRecorder({ ...common, onEnded: (...ended) => this.#ended(...ended) });
 		const runner = new SagaRunner({
@@ -104,12 +114,12 @@ export class ServiceSagas {
 			released,
 			drained: () => this.#results.leave(),
 		});
-		const owned = { ...common, owner, owners, runner, count };
+		const owned = { ...common, workers, runner, count };
 		const starter = new SagaStarter({ ...owned, callers, recorder, released });
 		this.#database = database;
 		this.#ids = ids;
 		this.#results = callers.deferredResults;
-		this.keeper = new SagaKeeper({ ...owned, starter, version: service.contract.version });
+		this.resumer = new SagaResumer({ ...owned, starter, version: service.contract.version });
 		this.#handleParts = handlePartsOf(service, limits);
 		this.#starter = starter;
 		this.#checkParts = common;
@@ -183,6 +193,6 @@ export class ServiceSagas {
 	#ended({ id, parent }: BegunSaga, caller: CallerRecord | undefined): void {
 		if (caller !== undefined) this.#results.recorded(caller.key, caller.record);
 		this.#results.recorded(endKey(id));
-		if (parent !== undefined) this.keeper.wake();
+		if (parent !== undefined) this.resumer.wake();
 	}
 }

@@ -5,7 +5,7 @@ import type { Context } from '../../../context/context.ts';
 import { uuidV7 } from '../../../context/identifiers.ts';
 import { addressIn, lastingAddress, reservedKeyPrefix } from '../../../context/identity.ts';
 import { originOf } from '../../../context/origin.ts';
-import { givenId, type Owner, principalFor } from '../../../context/tenant-ids.ts';
+import { type Owner, principalFor } from '../../../context/tenant-ids.ts';
 import type { Operation } from '../../../contract/compile-operations.ts';
 import { checkNow } from '../../../contract/schema.ts';
 import { schemaVersionOf } from '../../../contract/upcast.ts';
@@ -13,29 +13,26 @@ import { isFixedPoint } from '../../../contract/wire-form.ts';
 import type { TenantIds } from '../../../database/migrations/tenant-ids.ts';
 import { runTag } from '../../../database/session/reading.ts';
 import { separateReads } from '../../../database/session/single-statement.ts';
-import { sql } from '../../../database/statements/sql.ts';
 import { FlotillaError } from '../../../errors/flotilla-error.ts';
 import type { Database, SqlSession } from '../../../host/database.ts';
 import type { Host } from '../../../host/host.ts';
 import type { Limits } from '../../../limits.ts';
 import type { Telemetry } from '../../../telemetry/telemetry.ts';
 import type { CommandRunner } from '../../../work/command.ts';
+import type { Workers } from '../../../work/workers.ts';
 import type { NextInput } from '../model/saga.ts';
 import { checkMayStartSaga } from '../model/start-rules.ts';
+import type { BegunSaga, OwnedSaga } from '../model/stored-saga.ts';
 import { claimEarlierId, contestedSignals, failContested } from '../store/earlier-ids.ts';
-import { insertSaga } from '../store/insert.ts';
-import { type BegunSaga, deleteSagas, type OwnedSaga } from '../store/rows.ts';
+import { checkSameCommand, insertSaga } from '../store/insert.ts';
+import { deleteEndedSaga } from '../store/rows.ts';
 import type { SagaCount } from './count.ts';
-import type { SagaOwners } from './owners.ts';
 import type { SagaRecorder } from './record.ts';
 import type { SagaRunner } from './run.ts';
 import type { SagaCommand } from './step-calls.ts';
 
 export interface SagaStarterParts {
-	/** The unique name of this instance. */
-	readonly owner: string;
-	/** `undefined` when no other instance shares the database. */
-	readonly owners: SagaOwners | undefined;
+	readonly workers: Workers;
 	readonly callers: Pick<CommandRunner, 'delegate' | 'formsOf'>;
 	/** By lasting address. */
 	readonly commands: ReadonlyMap<string, SagaCommand>;
@@ -60,7 +57,7 @@ export interface NewSaga extends NextInput {
 	readonly parent?: Pick<BegunSaga, 'id' | 'run' | 'depth'> | undefined;
 }
 
-/** How long the keeper leaves a new saga alone while the result of its COMMIT is unknown. */
+/** How long the resumer leaves a new saga alone while the result of its COMMIT is unknown. */
 const commitTimeoutMs = 5_000;
 
 /** After a start has found its id taken, so many further ones of the command expect that too. */
@@ -93,7 +90,7 @@ export class SagaStarter {
 
 	/** Makes a call of a command a saga. Always rejects, because the handler must end: the saga provides the result. */
 	async beginCall(call: CallContext): Promise<never> {
-		const { owner, owners, recorder, limits, host, ids, database } = this.#parts;
+		const { workers, recorder, limits, host, ids, database } = this.#parts;
 		const { operation, idempotencyKey, depth, commandId } = call;
 		checkMayStartSaga(call);
 		this.checkRoom(`${operation.address} did not begin`);
@@ -107,7 +104,7 @@ export class SagaStarter {
 		const found = await ids.resolve(separateReads(database), whose, commandId);
 		// The id of a command derives from its caller, so no other tenant has it.
 		const id = found.isContested ? commandId : found.id;
-		await owners?.enter();
+		await workers.enter();
 		const { inputDigest, ...forms } = this.#parts.callers.formsOf(call);
 		const stored = this.#asSent(call, inputDigest) ?? {
 			...this.#versionsOf(operation),
@@ -115,7 +112,7 @@ export class SagaStarter {
 		};
 		const begun = { id, ...stored, context: originOf(call), depth, idempotencyKey };
 		const caller = { ...forms, origin: call.origin };
-		const saga = owned({ ...begun, caller, run: 1 }, owner);
+		const saga = owned({ ...begun, caller, run: 1 }, workers.name);
 		this.#uncommitted.set(id, host.clock.monotonicMs());
 		let isNew = false;
 		try {
@@ -124,10 +121,7 @@ export class SagaStarter {
 				isNew = await insertSaga(t, saga, { now: recorder.now, isExpectedNew: true });
 				if (isNew) return;
 				// The record of an earlier call has expired. Its saga may have ended, or still run.
-				await deleteSagas(
-					t,
-					sql`select id from flotilla_sagas where id = ${id} and state = 'ended'`,
-				);
+				await deleteEndedSaga(t, id);
 				isNew = await insertSaga(t, saga, { now: recorder.now, isExpectedNew: false });
 			});
 		} finally {
@@ -154,7 +148,7 @@ export class SagaStarter {
 		if (wanted.parent === undefined) this.checkRoom(`${address} did not begin`);
 		const found = id === undefined ? undefined : await ids.resolve(session, whose, id);
 		const made = this.#sagaOf(context, { ...wanted, id: found?.id });
-		const saga = found?.isContested ? { ...made, owner: '' } : made;
+		const saga = found?.isContested ? { ...made, worker: '' } : made;
 		const cautious = this.#cautious.get(address) ?? 0;
 		const options = { now: recorder.now, isExpectedNew: cautious === 0 && !found?.isContested };
 		const isNew = await insertSaga({ run: runTag(session) }, saga, options);
@@ -164,7 +158,7 @@ export class SagaStarter {
 			this.#contested.add(saga);
 		}
 		if (!isNew) await checkSameCommand(session, saga);
-		else if (saga.owner !== '') {
+		else if (saga.worker !== '') {
 			this.#forgetOverdue();
 			this.#uncommitted.delete(saga.id);
 			this.#uncommitted.set(saga.id, host.clock.monotonicMs());
@@ -229,7 +223,7 @@ export class SagaStarter {
 	#sagaOf(context: Context, wanted: NewSaga): OwnedSaga {
 		const { id, whose, command, input, schemaVersion, parent } = wanted;
 		const principal = principalFor(context, whose, command.service);
-		const { owner, owners, runner, host, ids } = this.#parts;
+		const { workers, runner, host, ids } = this.#parts;
 		const unique = uuidV7(host.clock, host.random);
 		const saga = {
 			id: id ?? ids.fresh(whose.tenant, unique),
@@ -243,7 +237,7 @@ export class SagaStarter {
 			parent,
 		};
 		const hasRoom = runner.isOpen && runner.places.room(saga, host.clock.monotonicMs()) > 0;
-		return owned(saga, hasRoom && (owners?.stay() ?? true) ? owner : '');
+		return owned(saga, hasRoom && workers.stay() ? workers.name : '');
 	}
 
 	#versionsOf({ address }: Operation): Pick<BegunSaga, 'operation' | 'since'> {
@@ -261,22 +255,14 @@ export class SagaStarter {
 	}
 }
 
-function owned(saga: BegunSaga, owner: string): OwnedSaga {
+function owned(saga: BegunSaga, worker: string): OwnedSaga {
 	return {
 		...saga,
-		owner,
+		worker,
 		epoch: 1,
 		rejection: undefined,
 		attempts: 0,
 		counted: 0,
 		isRetry: false,
 	};
-}
-
-async function checkSameCommand(session: SqlSession, { id, operation }: BegunSaga): Promise<void> {
-	const { rows } = await session.query(sql`select operation from flotilla_sagas where id = ${id}`);
-	const other = rows[0]?.operation;
-	if (other === lastingAddress(operation)) return;
-	const message = `The saga ${operation} did not start: its id '${givenId(id)}' belongs to a saga of ${other}. Give the ids of each command a prefix.`;
-	throw new FlotillaError('FLOTILLA_INPUT_INVALID', message, { effect: 'none' });
 }

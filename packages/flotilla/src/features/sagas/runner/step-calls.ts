@@ -20,11 +20,11 @@ import type { AnyHandler, AnyImplementation, Service } from '../../../service/se
 import type { SpanRing } from '../../../telemetry/spans.ts';
 import { recordOfError, recordOfResult } from '../../../work/command-record.ts';
 import { currentInput } from '../model/current-input.ts';
+import type { SagaResponse } from '../model/response.ts';
 import type { Rejection } from '../model/saga.ts';
+import { earlierNameOf, partNameOf } from '../model/step-parts.ts';
 import { stepShape } from '../model/step-span.ts';
-import { earlierNameOf, partNameOf } from '../model/stored-names.ts';
-import type { SagaResponse } from '../store/respond.ts';
-import { type BegunSaga, inputOf } from '../store/rows.ts';
+import { type BegunSaga, inputOf } from '../model/stored-saga.ts';
 
 /** A command of this version of the service. */
 export interface SagaCommand {

@@ -28,9 +28,9 @@ import {
 	parentOption,
 	storedInput,
 } from '../model/input-checks.ts';
+import type { OwnedSaga } from '../model/stored-saga.ts';
 import { storedValue } from '../model/stored-value.ts';
 import { compensateSagas } from '../store/interventions.ts';
-import type { OwnedSaga } from '../store/rows.ts';
 import { signalSaga } from '../store/signals.ts';
 import type { NewSaga, SagaStarter } from './start.ts';
 

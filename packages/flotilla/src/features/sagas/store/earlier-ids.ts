@@ -26,5 +26,5 @@ export const contestedSignals: string =
 /** Makes a new saga failed work before its first step. It would otherwise wait for a signal that may have come already. */
 export async function failContested(session: SqlSession, id: string): Promise<void> {
 	await session.query(sql`
-		update flotilla_sagas set state = 'blocked', error = ${contestedSignals} where id = ${id}`);
+		update flotilla_sagas set state = 'failed', error = ${contestedSignals} where id = ${id}`);
 }

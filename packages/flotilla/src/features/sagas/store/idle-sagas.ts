@@ -1,20 +1,22 @@
 import { setBased } from '../../../database/statements/set-based.ts';
 import { list, type Sql, sql } from '../../../database/statements/sql.ts';
 import type { SqlSession } from '../../../host/database.ts';
+import type { Workers } from '../../../work/workers.ts';
 import type { Lane } from '../model/places.ts';
-import { type StoredSaga, toSaga, withJournals } from './rows.ts';
+import type { StoredSaga } from '../model/stored-saga.ts';
+import { toSaga, withJournals } from './rows.ts';
 
 // Each statement here reads the index by state and time, so its cost does not grow with the sagas that sleep.
 
 /** The stored states in which a saga resumes by itself. */
-const resumable: readonly Sql[] = [sql`'running'`, sql`'undoing'`, sql`'sleeping'`];
+const resumable: readonly Sql[] = [sql`'running'`, sql`'compensating'`, sql`'waiting'`];
 
 /** A saga that must be resumed. */
 export interface IdleSaga extends Lane {
 	readonly id: string;
 	readonly epoch: number;
 	/** Empty, unless its last attempt never ended. */
-	readonly owner: string;
+	readonly worker: string;
 }
 
 export interface IdleSagas {
@@ -40,8 +42,7 @@ export async function findIdleSagas(
 	session: SqlSession,
 	by: {
 		readonly now: Sql;
-		/** The other living instances. */
-		readonly others: readonly string[];
+		readonly workers: Pick<Workers, 'isLivingOther'>;
 		/** The lasting addresses of the commands that this version has. */
 		readonly commands: readonly string[];
 		/** The major version of its contract. */
@@ -50,16 +51,16 @@ export async function findIdleSagas(
 		readonly limit: number;
 	},
 ): Promise<IdleSagas> {
-	const { now, others, commands, version, fullLanes, limit } = by;
+	const { now, workers, commands, version, fullLanes, limit } = by;
 	const hasRoom = fullLanes.reduce(
 		(left, { operation, depth }) =>
 			sql`${left} and not (operation = ${operation} and depth = ${depth})`,
-		sql`operation in (${list(['', ...commands])}) and coalesce(since_version, version) <= ${version}`,
+		sql`operation in (${list(['', ...commands])}) and since_version <= ${version}`,
 	);
 	const due = forEachState(
 		(state) => sql`
-			select id, operation, epoch, depth, owner, wake_at_ms from flotilla_sagas
-			where state = ${state} and wake_at_ms <= ${now} and ${hasRoom} and owner not in (${list([' ', ...others])})
+			select id, operation, epoch, depth, worker, wake_at_ms from flotilla_sagas
+			where state = ${state} and wake_at_ms <= ${now} and ${hasRoom} and not (${workers.isLivingOther(sql`worker`)})
 			order by wake_at_ms limit ${limit}`,
 	);
 	const later = forEachState(
@@ -72,12 +73,12 @@ export async function findIdleSagas(
 	]);
 	const nowMs = Number(next.rows[0]?.now);
 	return {
-		found: rows.map(({ id, operation, epoch, depth, owner }) => ({
+		found: rows.map(({ id, operation, epoch, depth, worker }) => ({
 			id: String(id),
 			operation: String(operation),
 			epoch: Number(epoch),
 			depth: Number(depth),
-			owner: String(owner),
+			worker: String(worker),
 		})),
 		nowMs,
 		nextMs: Number(next.rows[0]?.next ?? Infinity) - nowMs,
@@ -94,15 +95,15 @@ function forEachState(query: (state: Sql) => Sql): Sql {
 export async function takeSagas(
 	session: SqlSession,
 	idle: readonly IdleSaga[],
-	owner: string,
+	worker: string,
 ): Promise<readonly StoredSaga[]> {
 	const each = idle.map(({ id, epoch }) => sql`id = ${id} and epoch = ${epoch}`);
 	const { rows } = await session.query(sql`
-		update flotilla_sagas set owner = ${owner}, epoch = epoch + 1, wake_at_ms = 0,
-			state = case when state = 'sleeping' then 'running' else state end
-		where state not in ('ended', 'blocked') and (${each.reduce((left, right) => sql`${left} or ${right}`)})
+		update flotilla_sagas set worker = ${worker}, epoch = epoch + 1, wake_at_ms = 0,
+			state = case when state = 'waiting' then 'running' else state end
+		where state not in ('ended', 'failed') and (${each.reduce((left, right) => sql`${left} or ${right}`)})
 		returning *`);
-	const orphans = new Set(idle.filter((saga) => saga.owner !== '').map(({ id }) => id));
+	const orphans = new Set(idle.filter((saga) => saga.worker !== '').map(({ id }) => id));
 	return withJournals(
 		session,
 		rows.map((row) => toSaga(row, orphans.has(String(row.id)))),
@@ -120,9 +121,9 @@ export async function readEpochs(
 }
 
 /** Lets the sagas of a stopping instance resume elsewhere at once. */
-export async function releaseSagas(session: SqlSession, owner: string): Promise<void> {
+export async function releaseSagas(session: SqlSession, worker: string): Promise<void> {
 	await session.query(sql`
-		update flotilla_sagas set owner = '' where state in ('running', 'undoing') and owner = ${owner}`);
+		update flotilla_sagas set worker = '' where state in ('running', 'compensating') and worker = ${worker}`);
 }
 
 /** Makes the sagas due that wait only because they have failed. */
@@ -130,7 +131,7 @@ export async function retryFailedSagas(session: SqlSession): Promise<void> {
 	await session.query(
 		setBased(sql`
 		update flotilla_sagas set wake_at_ms = 0
-		where state in ('running', 'undoing') and owner = '' and attempts > 0`),
+		where state in ('running', 'compensating') and worker = '' and failed_attempts > 0`),
 	);
 }
 

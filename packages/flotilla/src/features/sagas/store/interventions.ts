@@ -4,16 +4,17 @@ import { list, type Sql, sql } from '../../../database/statements/sql.ts';
 import { terminated } from '../../../errors/recorded-errors.ts';
 import type { SqlSession } from '../../../host/database.ts';
 import type { Rejection } from '../model/saga.ts';
-import { completedOutcome } from '../model/stored-names.ts';
+import { completedOutcome } from '../model/saga.ts';
+import type { BegunSaga } from '../model/stored-saga.ts';
 import type { Suspension } from '../model/waits.ts';
 import { type ResponseParts, respond } from './respond.ts';
-import { type BegunSaga, toSaga } from './rows.ts';
-import { isUnfinishedById } from './shown-state.ts';
+import { toSaga } from './rows.ts';
+import { isUnfinishedById } from './states.ts';
 
 /** The sagas that each intervention changes. */
 export const allows: Readonly<Record<'retry' | 'compensate' | 'terminate', Sql>> = {
-	retry: sql`(state = 'blocked' or state <> 'ended' and owner = '' and attempts > 0)`,
-	compensate: sql`state not in ('ended', 'undoing', 'expected')`,
+	retry: sql`(state = 'failed' or state <> 'ended' and worker = '' and failed_attempts > 0)`,
+	compensate: sql`state not in ('ended', 'compensating', 'expected')`,
 	terminate: isUnfinishedById,
 };
 
@@ -25,9 +26,9 @@ export function retrySagas(
 	session: SqlSession,
 	ids: readonly string[],
 ): Promise<readonly string[]> {
-	const columns = sql`wake_at_ms = 0, attempts = 1, bugs = 0,
-		operator_retries = operator_retries + case when state = 'blocked' then 1 else 0 end,
-		state = case when outcome = '' then 'running' else 'undoing' end`;
+	const columns = sql`wake_at_ms = 0, failed_attempts = 1, counted_attempts = 0,
+		operator_retries = operator_retries + case when state = 'failed' then 1 else 0 end,
+		state = case when outcome = '' then 'running' else 'compensating' end`;
 	return update(session, ids, { columns, condition: allows.retry });
 }
 
@@ -39,9 +40,9 @@ export function compensateSagas(
 	now: Sql,
 ): Promise<readonly string[]> {
 	const rejection: Rejection = { reason };
-	const columns = sql`state = 'undoing', owner = '', epoch = epoch + 1,
+	const columns = sql`state = 'compensating', worker = '', epoch = epoch + 1,
 		outcome = case when outcome = '' then ${JSON.stringify(rejection)} else outcome end,
-		attempts = 0, bugs = 0, wake_at_ms = 0, changed_at_ms = ${now}`;
+		failed_attempts = 0, counted_attempts = 0, wake_at_ms = 0, changed_at_ms = ${now}`;
 	return update(session, ids, { columns, condition: allows.compensate });
 }
 
@@ -51,12 +52,12 @@ export function compensateSagas(
  */
 export async function skipCompensation(session: SqlSession, id: string): Promise<boolean> {
 	const { changes } = await session.query(sql`
-		update flotilla_sagas set state = 'undoing', wake_at_ms = 0, attempts = 0, bugs = 0, epoch = epoch + 1
+		update flotilla_sagas set state = 'compensating', wake_at_ms = 0, failed_attempts = 0, counted_attempts = 0, epoch = epoch + 1
 		where id = ${id} and outcome <> '' and ${allows.retry}`);
 	if (changes === 0) return false;
 	await session.query(sql`
-		update flotilla_saga_steps set is_undoable = 0 where saga = ${id} and step = (
-			select step from flotilla_saga_steps where saga = ${id} and is_undoable = 1 and state in ('begun', 'done')
+		update flotilla_saga_steps set is_compensable = 0 where saga = ${id} and step = (
+			select step from flotilla_saga_steps where saga = ${id} and is_compensable = 1 and state in ('begun', 'done')
 			order by state, number desc limit 1)`);
 	return true;
 }
@@ -72,7 +73,7 @@ export async function terminateSagas(
 	const response = { outcome: terminated, value: reason };
 	const { now } = parts;
 	const { rows } = await session.query(sql`
-		update flotilla_sagas set state = 'ended', owner = '', epoch = epoch + 1,
+		update flotilla_sagas set state = 'ended', worker = '', epoch = epoch + 1,
 			outcome = ${JSON.stringify(rejection)}, response = ${JSON.stringify(response)},
 			wake_at_ms = ${now}, changed_at_ms = ${now}
 		where id in (${list(ids)}) and ${allows.terminate} returning *`);
@@ -94,8 +95,8 @@ export async function compensateChild(
 		select signals from flotilla_sagas where id = ${parent.id}`);
 	const rejection: Rejection = { reason: `its parent ${parent.id} was compensated.` };
 	await session.query(sql`
-		update flotilla_sagas set wake_at_ms = 0, attempts = 0, bugs = 0, owner = '', epoch = epoch + 1,
-			state = 'undoing', outcome = ${JSON.stringify(rejection)}, response = null
+		update flotilla_sagas set wake_at_ms = 0, failed_attempts = 0, counted_attempts = 0, worker = '', epoch = epoch + 1,
+			state = 'compensating', outcome = ${JSON.stringify(rejection)}, response = null
 		where id = ${id} and outcome in ('', ${completedOutcome})`);
 	const { rows } = await session.query(sql`
 		select 1 as found from flotilla_sagas where id = ${id} and state <> 'ended'`);

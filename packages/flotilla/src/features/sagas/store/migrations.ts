@@ -172,6 +172,28 @@ const tenantsIndex: Migration = {
 	where replace(id, '@tenant=', '') <> id and substr(id, length(id) - 7) <> '@tenant=';`,
 };
 
+/**
+ * States and outcomes get the names that operators see. A process of an earlier release that still runs would misread them, so its
+ * statements must fail: they name the renamed columns. `worker` is the name of a worker: see `Workers`.
+ */
+const namedStates: Migration = {
+	name: 'flotilla-0077-saga-state-names',
+	compatible: false,
+	sql: inEachDialect(
+		() => `
+alter table flotilla_sagas rename column owner to worker;
+alter table flotilla_sagas rename column attempts to failed_attempts;
+alter table flotilla_sagas rename column bugs to counted_attempts;
+alter table flotilla_saga_steps rename column is_undoable to is_compensable;
+update flotilla_sagas set since_version = coalesce(since_version, version),
+	state = case state when 'sleeping' then 'waiting' when 'undoing' then 'compensating' when 'blocked' then 'failed' else state end,
+	outcome = case outcome when 'answered' then 'completed' else outcome end
+where state <> 'expected' /* flotilla: set-based */;
+update flotilla_saga_steps set state = case state when 'refused' then 'rejected' else 'compensated' end
+where state in ('refused', 'undone') /* flotilla: set-based */;`,
+	),
+};
+
 export const sagasMigrations: readonly Migration[] = [
 	table,
 	signals,
@@ -181,4 +203,5 @@ export const sagasMigrations: readonly Migration[] = [
 	provenance,
 	tenantIds,
 	tenantsIndex,
+	namedStates,
 ];

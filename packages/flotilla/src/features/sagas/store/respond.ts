@@ -1,9 +1,5 @@
 import { digestOf } from '../../../call/input-digest.ts';
-import {
-	overlap,
-	type StoredResponse,
-	type VersionRange,
-} from '../../../call/operation-versions.ts';
+import { overlap, type VersionRange } from '../../../call/operation-versions.ts';
 import {
 	clientOrigin,
 	identityOfWork,
@@ -21,14 +17,9 @@ import type { CommandForms, IdempotencyRecord } from '../../../work/idempotency-
 import { encryptedRecord } from '../../../work/idempotency-record.ts';
 import { type RecordKey, replaceRecord } from '../../../work/idempotency-store.ts';
 import type { ResultCipher } from '../../../work/result-cipher.ts';
-import { type BegunSaga, inputOf } from './rows.ts';
+import type { SagaResponse } from '../model/response.ts';
+import { type BegunSaga, inputOf } from '../model/stored-saga.ts';
 import { signalParent } from './signals.ts';
-
-/** The result or the error with which a saga ends. */
-export interface SagaResponse extends StoredResponse {
-	/** The major versions in which it means what its code has meant. Absent in the platform's errors, and in the data of 0.1. */
-	readonly versions?: VersionRange | undefined;
-}
 
 /** The idempotency record of the command that has called a saga. */
 export interface CallerRecord {

@@ -1,5 +1,4 @@
 import type { VersionRange } from '../../../call/operation-versions.ts';
-import type { WorkOrigin } from '../../../context/identity.ts';
 import { serverNow } from '../../../database/clocks/shared-clock.ts';
 import { batched, forKey, rowSource } from '../../../database/rows/batched-rows.ts';
 import type { Writer } from '../../../database/session/session.ts';
@@ -8,62 +7,13 @@ import { list, type Sql, sql } from '../../../database/statements/sql.ts';
 import { FlotillaError, isFlotillaError } from '../../../errors/flotilla-error.ts';
 import type { BatchKind, SqlRow, SqlSession } from '../../../host/database.ts';
 import { commandOfRow } from '../../../service/stored-commands.ts';
-import type { CommandForms } from '../../../work/idempotency-record.ts';
 import type { Changes, Entry } from '../model/journal.ts';
-import type { NextInput, Progress, Rejection } from '../model/saga.ts';
-import { type SagaState, stepStateOf, storedState } from '../model/stored-names.ts';
+import type { NextInput, Rejection, SagaState } from '../model/saga.ts';
+import type { OwnedSaga, StoredSaga } from '../model/stored-saga.ts';
 import type { Suspension } from '../model/waits.ts';
 
 /** Runs the writes of a transaction. A database server need not wait for each of them. */
 export type Writes = Pick<Writer, 'run'>;
-
-/** The command that waits for a saga, in the versions in which it was called. */
-export interface SagaCaller extends Omit<CommandForms, 'inputDigest'> {
-	readonly origin: WorkOrigin;
-}
-
-/** A saga as it was started, or has continued as new. */
-export interface BegunSaga extends NextInput {
-	/** The id that its starter chose, or the `commandId` of its command, with its tenant: see `storedId`. */
-	readonly id: string;
-	/** The address of the command, in the version of the input. */
-	readonly operation: string;
-	/** The oldest major version that can read the input; that of `operation` if absent. */
-	readonly since?: number | undefined;
-	/** Absent if a transaction has started the saga. */
-	readonly caller?: SagaCaller | undefined;
-	/** See `WorkOrigin.hasVersionedIds`. */
-	readonly hasVersionedIds?: true | undefined;
-	/** The trace and the principal of the command, as JSON. */
-	readonly context: string;
-	/** The number of calls and sagas above the command. */
-	readonly depth: number;
-	readonly idempotencyKey: string;
-	/** The number of its journal, from 1; 0 for a journal of an earlier release. */
-	readonly run: number;
-	/** The digest of the input of its call, if `input` is another one. */
-	readonly inputDigest?: string | undefined;
-	/** How often an operator has retried it after it had failed; 0 if absent. */
-	readonly operatorRetries?: number | undefined;
-	/** The saga that has started it as a child. */
-	readonly parent?: Pick<BegunSaga, 'id' | 'run'> | undefined;
-}
-
-/** A saga that this instance owns, as long as nobody has a later epoch. */
-export interface OwnedSaga extends BegunSaga, Progress {
-	readonly owner: string;
-	readonly epoch: number;
-	/** Whether an earlier attempt failed or never ended. */
-	readonly isRetry: boolean;
-	/** The breaks of the database before it began to run here. See `Continuity`. */
-	breaks?: number | undefined;
-}
-
-/** A saga with its journal. */
-export interface StoredSaga {
-	readonly saga: OwnedSaga;
-	readonly entries: readonly Entry[];
-}
 
 /** How the changed row of a saga continues. */
 export interface NextState {
@@ -91,14 +41,14 @@ export interface NextState {
  */
 export async function writeSaga(
 	t: Writes,
-	{ id, epoch, owner }: Pick<OwnedSaga, 'id' | 'epoch' | 'owner'>,
+	{ id, epoch, worker }: Pick<OwnedSaga, 'id' | 'epoch' | 'worker'>,
 	changes: Changes & { readonly next?: NextState | undefined; readonly now: Sql },
 ): Promise<void> {
 	const { entries, taken, next, now } = changes;
 	const change = next === undefined ? sql`` : sql`, ${nextColumns(next, now)}`;
 	const update = sql`
 		update flotilla_sagas set changed_at_ms = ${now} ${change}
-		where id = ${id} and owner = ${owner} and epoch = ${epoch}`;
+		where id = ${id} and worker = ${worker} and epoch = ${epoch}`;
 	const written = await t.run`${forKey(id, update)}`;
 	if (written.changes === 0) throw lostSaga(id);
 	if (taken.length > 0) {
@@ -128,12 +78,12 @@ function nextColumns(next: NextState, now: Sql): Sql {
 		suspension === undefined
 			? sql`${now} + ${delayMs}`
 			: sql`case when signals > ${suspension.signalled} then 0 else cast(${untilMs} as bigint) end`;
-	return sql`state = ${storedState(state)}, wake_at_ms = ${wakeAt},
-		attempts = ${attempts}, bugs = ${counted}, error = ${error}
+	return sql`state = ${state}, wake_at_ms = ${wakeAt},
+		failed_attempts = ${attempts}, counted_attempts = ${counted}, error = ${error}
 		${outcome === undefined ? sql`` : sql`, outcome = ${outcome}`}
 		${response === undefined ? sql`` : sql`, response = ${response}`}
 		${shape === undefined ? sql`` : sql`, shape = ${shape}`}
-		${isOwned ? sql`` : sql`, owner = ''`}`;
+		${isOwned ? sql`` : sql`, worker = ''`}`;
 }
 
 /** Gives a saga a new input and an empty journal. Signals of users stay queued. Call it after `writeSaga`. */
@@ -164,10 +114,14 @@ export async function deleteSagas(t: Writes, ids: Sql): Promise<void> {
 	await t.run`delete from flotilla_sagas where id in (${ids})`;
 }
 
+export function deleteEndedSaga(t: Writes, id: string): Promise<void> {
+	return deleteSagas(t, sql`select id from flotilla_sagas where id = ${id} and state = 'ended'`);
+}
+
 function entryUpsert(saga: string, entries: readonly Entry[], now: Sql): Sql {
 	const rows = entries.map((entry) => rowOf(saga, entry));
 	const values = rows.map(
-		(row) => sql`(${saga}, ${row.step}, ${row.state}, ${row.result}, ${row.is_undoable},
+		(row) => sql`(${saga}, ${row.step}, ${row.state}, ${row.result}, ${row.is_compensable},
 			${row.number}, ${row.schema_version}, ${row.compensation}, ${row.code_digest}, ${now})`,
 	);
 	const statement = sql`${intoJournal} values ${values.reduce((left, row) => sql`${left}, ${row}`)} ${replacingEntry}`;
@@ -175,12 +129,12 @@ function entryUpsert(saga: string, entries: readonly Entry[], now: Sql): Sql {
 }
 
 const intoJournal = sql`
-	insert into flotilla_saga_steps (saga, step, state, value, is_undoable, number, schema_version, compensation,
+	insert into flotilla_saga_steps (saga, step, state, value, is_compensable, number, schema_version, compensation,
 		code_digest, at_ms)`;
 
 const replacingEntry = sql`
 	on conflict (saga, step) do update set state = excluded.state, value = excluded.value,
-		is_undoable = excluded.is_undoable, number = excluded.number, schema_version = excluded.schema_version,
+		is_compensable = excluded.is_compensable, number = excluded.number, schema_version = excluded.schema_version,
 		compensation = excluded.compensation, code_digest = excluded.code_digest, at_ms = excluded.at_ms`;
 
 interface EntryRow {
@@ -188,7 +142,7 @@ interface EntryRow {
 	readonly step: string;
 	readonly state: string;
 	readonly result: string;
-	readonly is_undoable: number;
+	readonly is_compensable: number;
 	readonly number: number;
 	readonly schema_version: number;
 	readonly compensation: string | undefined;
@@ -199,9 +153,9 @@ function rowOf(saga: string, entry: Entry): EntryRow {
 	return {
 		saga,
 		step: entry.step,
-		state: storedState(entry.state),
+		state: entry.state,
 		result: entry.value,
-		is_undoable: entry.isCompensable ? 1 : 0,
+		is_compensable: entry.isCompensable ? 1 : 0,
 		number: entry.number,
 		schema_version: entry.schemaVersion ?? 1,
 		compensation: entry.compensation && JSON.stringify(entry.compensation),
@@ -214,7 +168,7 @@ const entryRows = rowSource<EntryRow>({
 	step: 'text',
 	state: 'text',
 	result: 'text',
-	is_undoable: 'bigint',
+	is_compensable: 'bigint',
 	number: 'bigint',
 	schema_version: 'bigint',
 	compensation: 'text',
@@ -226,7 +180,7 @@ const journalEntries: BatchKind<EntryRow> = {
 	// Without `where`, SQLite would take `on` for a join condition.
 	write: (rows, dialect) => sql`
 		${intoJournal}
-		select saga, step, state, result, is_undoable, number, schema_version, compensation, code_digest,
+		select saga, step, state, result, is_compensable, number, schema_version, compensation, code_digest,
 			${serverNow(dialect)}
 		from ${entryRows(rows, dialect)} where true ${replacingEntry}`,
 };
@@ -245,11 +199,11 @@ export async function withJournals(
 /** @param isOrphan Whether its last attempt never ended. */
 export function toSaga(row: SqlRow, isOrphan = false): OwnedSaga {
 	const outcome = String(row.outcome);
-	const isCompensating = row.state === 'undoing' || (row.state === 'blocked' && outcome !== '');
+	const isCompensating = row.state === 'compensating' || (row.state === 'failed' && outcome !== '');
 	return {
 		id: String(row.id),
 		operation: commandOfRow(row),
-		since: Number(row.since_version ?? row.version),
+		since: Number(row.since_version),
 		caller: row.caller === null ? undefined : JSON.parse(String(row.caller)),
 		hasVersionedIds: Number(row.has_versioned_ids) === 1 || undefined,
 		input: String(row.input),
@@ -258,32 +212,28 @@ export function toSaga(row: SqlRow, isOrphan = false): OwnedSaga {
 		depth: Number(row.depth),
 		idempotencyKey: String(row.idempotency_key),
 		run: Number(row.run),
-		operatorRetries: Number(row.operator_retries ?? 0),
+		operatorRetries: Number(row.operator_retries),
 		inputDigest: row.input_digest === null ? undefined : String(row.input_digest),
 		parent:
 			row.parent === null ? undefined : { id: String(row.parent), run: Number(row.parent_run) },
-		owner: String(row.owner),
+		worker: String(row.worker),
 		epoch: Number(row.epoch),
 		rejection: isCompensating ? (JSON.parse(outcome) as Rejection) : undefined,
-		attempts: Number(row.attempts),
-		counted: Number(row.bugs),
-		isRetry: isOrphan || Number(row.attempts) > 0,
+		attempts: Number(row.failed_attempts),
+		counted: Number(row.counted_attempts),
+		isRetry: isOrphan || Number(row.failed_attempts) > 0,
 	};
 }
 
 export function toEntry(row: SqlRow): Entry {
 	return {
 		step: String(row.step),
-		state: stepStateOf(row.state),
+		state: row.state as Entry['state'],
 		value: String(row.value),
 		schemaVersion: Number(row.schema_version),
-		isCompensable: Number(row.is_undoable) === 1,
+		isCompensable: Number(row.is_compensable) === 1,
 		compensation: row.compensation === null ? undefined : JSON.parse(String(row.compensation)),
-		codeDigest: row.code_digest == null ? undefined : Number(row.code_digest),
+		codeDigest: row.code_digest === null ? undefined : Number(row.code_digest),
 		number: Number(row.number),
 	};
-}
-
-export function inputOf({ input }: Pick<BegunSaga, 'input'>): unknown {
-	return input === '' ? undefined : JSON.parse(input);
 }

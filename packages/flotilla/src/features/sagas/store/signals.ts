@@ -3,9 +3,9 @@ import { FlotillaError } from '../../../errors/flotilla-error.ts';
 import type { SqlSession } from '../../../host/database.ts';
 import type { SignalOutcome } from '../../../service/saga-control.ts';
 import { sagaLimits } from '../limits.ts';
+import type { BegunSaga } from '../model/stored-saga.ts';
 import type { WaitInputs } from '../model/waits.ts';
 import { expectedSaga } from './insert.ts';
-import type { BegunSaga } from './rows.ts';
 
 /** A signal as its sender gives it. */
 export interface NewSignal {
@@ -17,7 +17,7 @@ export interface NewSignal {
 }
 
 /** A signal ends a wait, but not the delay before a retry. */
-const woken = sql`case when flotilla_sagas.attempts > 0 then flotilla_sagas.wake_at_ms else 0 end`;
+const woken = sql`case when flotilla_sagas.failed_attempts > 0 then flotilla_sagas.wake_at_ms else 0 end`;
 
 /** Queues a signal for a saga that may still take it, and wakes the saga. One that has not started gets a row. */
 export async function signalSaga(

@@ -7,7 +7,7 @@ import type { Database } from '../../../host/database.ts';
 import type { Limits } from '../../../limits.ts';
 import { sagaLimits } from '../limits.ts';
 import { deleteSagas } from './rows.ts';
-import { isUnfinishedById } from './shown-state.ts';
+import { isUnfinishedById } from './states.ts';
 
 export interface SagaSweepParts {
 	readonly database: Database;

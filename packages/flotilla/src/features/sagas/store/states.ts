@@ -1,7 +1,7 @@
 // The states of sagas as operators see them, from the columns of `flotilla_sagas`.
 
 import { type Sql, sql } from '../../../database/statements/sql.ts';
-import { completedOutcome } from '../model/stored-names.ts';
+import { completedOutcome } from '../model/saga.ts';
 
 /** One of `sagaStates`. A `Rejection` begins with its `code` or its `reason`. */
 export const shownState: Sql = sql`case
@@ -10,10 +10,10 @@ export const shownState: Sql = sql`case
 	when state = 'ended' and outcome like '{"reason":%,"isTerminated":true}' then 'terminated'
 	when state = 'ended' then 'compensated'
 	when state = 'expected' then 'expected'
-	when state = 'blocked' then 'failed'
-	when state = 'undoing' then 'compensating'
-	when attempts > 0 then 'retrying'
-	when state = 'sleeping' or owner = '' then 'waiting'
+	when state = 'failed' then 'failed'
+	when state = 'compensating' then 'compensating'
+	when failed_attempts > 0 then 'retrying'
+	when state = 'waiting' or worker = '' then 'waiting'
 	else 'running' end`;
 
 /** As `isUnfinished`, for a statement that reads by id. SQLite would prefer the index of states to the primary key. */
@@ -22,7 +22,7 @@ export const isUnfinishedById: Sql = sql`state not in ('ended', 'expected')`;
 export const isOpen: Sql = sql`(state <> 'ended')`;
 
 /** Whether the last attempt of an open saga has failed. */
-export const isFailing: Sql = sql`(state = 'blocked' or state <> 'ended' and attempts > 0)`;
+export const isFailing: Sql = sql`(state = 'failed' or state <> 'ended' and failed_attempts > 0)`;
 
 /** Whether a saga has started and not ended. Unlike `isOpen`, it lets the index of states skip the ended ones. */
-export const isUnfinished: Sql = sql`state in ('running', 'sleeping', 'undoing', 'blocked')`;
+export const isUnfinished: Sql = sql`state in ('running', 'waiting', 'compensating', 'failed')`;

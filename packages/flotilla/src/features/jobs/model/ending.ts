@@ -1,0 +1,53 @@
+import { type Awaiting, checkDelayMs, type Decision, type Job } from './job.ts';
+import type { AttemptEvent } from './job-life.ts';
+import { nextRun, type Run, type Schedule } from './schedule.ts';
+
+/** The end of an attempt, which has yet to be recorded. */
+export interface Ending {
+	readonly job: Job;
+	readonly decision: Decision | Awaiting;
+	/** The last progress, as JSON. */
+	readonly progress: string | undefined;
+	readonly schedule: Schedule | undefined;
+}
+
+/** The event in the life of a job that an ending causes, with the data of its next state. */
+export type Settlement =
+	| { readonly event: 'complete' }
+	| { readonly event: 'await'; readonly checkMs: number; readonly error: string }
+	| (Run & {
+			readonly event: Exclude<AttemptEvent, 'complete' | 'await'>;
+			readonly progress: string | undefined;
+	  });
+
+/** The time of the database, and the limit `missedRuns`. */
+export interface SettlementTime {
+	readonly nowMs: number;
+	readonly missedRuns: number;
+}
+
+const events = { retrying: 'backOff', failed: 'fail', rejected: 'reject' } as const;
+
+/** Decides what becomes of a job at the time at which its ending is recorded. */
+export function settle(
+	{ job, decision, progress, schedule }: Ending,
+	time: SettlementTime,
+): Settlement {
+	const { nowMs } = time;
+	const { idempotencyKey, origin, sagaSinceMs = nowMs } = job;
+	if (decision.state === 'awaiting') {
+		const checkMs = nowMs + checkDelayMs(nowMs - sagaSinceMs);
+		return { event: 'await', checkMs, error: decision.error };
+	}
+	if (schedule !== undefined) {
+		const run = nextRun(schedule, job, decision, time);
+		const isRetry = decision.state === 'retrying' && run.idempotencyKey === idempotencyKey;
+		return isRetry
+			? { event: 'backOff', ...run, progress }
+			: { event: 'reschedule', ...run, progress: undefined };
+	}
+	if (decision.state === 'ended') return { event: 'complete' };
+	const { state, delayMs, attempts, error } = decision;
+	const run = { dueMs: nowMs + delayMs, idempotencyKey, runMs: origin.atMs, attempts, error };
+	return { event: events[state], ...run, progress };
+}

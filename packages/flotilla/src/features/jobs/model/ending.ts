@@ -1,6 +1,14 @@
-import { type Awaiting, checkDelayMs, type Decision, type Job } from './job.ts';
+import { isFlotillaError } from '../../../errors/flotilla-error.ts';
+import {
+	type Awaiting,
+	checkDelayMs,
+	type Decision,
+	decide,
+	type Job,
+	type Outcome,
+} from './job.ts';
 import type { AttemptEvent } from './job-life.ts';
-import { nextRun, type Run, type Schedule } from './schedule.ts';
+import { isScheduled, nextRun, type Run, type Schedule } from './schedule.ts';
 
 /** The end of an attempt, which has yet to be recorded. */
 export interface Ending {
@@ -9,6 +17,37 @@ export interface Ending {
 	/** The last progress, as JSON. */
 	readonly progress: string | undefined;
 	readonly schedule: Schedule | undefined;
+}
+
+/** An attempt whose call has ended. */
+export interface EndedAttempt extends Pick<Ending, 'job' | 'schedule'> {
+	/** Whether its command has begun a saga, and it matters to another job or to the next run when that ends. */
+	readonly awaitsSaga: boolean;
+}
+
+/** Whether a job stands for a schedule that only another version of the service declares. */
+export function isUndeclared(job: Job, schedule: Schedule | undefined): boolean {
+	return isScheduled(job) && schedule === undefined;
+}
+
+/** Like `decide`, for a job that may be a schedule, or wait for a saga. */
+export function decideAttempt(
+	{ job, schedule, awaitsSaga }: EndedAttempt,
+	outcome: Outcome,
+	retries: Parameters<typeof decide>[2],
+): Decision | Awaiting {
+	if (awaitsSaga) return { state: 'awaiting', error: '' };
+	if (job.state === 'checking' && outcome !== 'completed' && !isUndeclared(job, schedule)) {
+		const hasEnded =
+			outcome.isRejected ||
+			isFlotillaError(outcome.cause, 'FLOTILLA_RESULT_ERASED') ||
+			isFlotillaError(outcome.cause, 'FLOTILLA_SAGA_COMPENSATED');
+		// Any other error says nothing about the saga.
+		return hasEnded ? { state: 'ended' } : { state: 'awaiting', error: outcome.error };
+	}
+	const decided = decide({ ...job, retry: schedule?.retry ?? job.retry }, outcome, retries);
+	// A schedule that this version no longer has, nor any other one for hours.
+	return isUndeclared(job, schedule) && decided.state === 'failed' ? { state: 'ended' } : decided;
 }
 
 /** The event in the life of a job that an ending causes, with the data of its next state. */

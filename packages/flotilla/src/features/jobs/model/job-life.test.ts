@@ -46,7 +46,7 @@ test('a new job is delayed, due, or running in the instance that enqueues it', (
 	assert.deepEqual(states, ['delayed', 'due', 'running']);
 });
 
-test('on any path, only a claim takes a slot, and a job with a slot has its key and cannot be cancelled', () => {
+test('on any path, only a claim takes a slot, and a job with a slot has its key and cannot be cancelled', async () => {
 	const reached = new Set<string>();
 	const steps = fc.array(fc.tuple(fc.constantFrom(...jobEvents), fc.boolean()), {
 		minLength: 60,
@@ -70,7 +70,7 @@ test('on any path, only a claim takes a slot, and a job with a slot has its key 
 			state = next;
 		}
 	};
-	fc.assert(fc.property(fc.boolean(), steps, walk), { seed: 87, numRuns: 300 });
+	await fc.assert(fc.property(fc.boolean(), steps, walk), { seed: 87, numRuns: 300 });
 	assert.deepEqual(reached, new Set([...jobStates, 'ended']));
 });
 

@@ -11,8 +11,8 @@ import { FlotillaError, isFlotillaError } from '../../../errors/flotilla-error.t
 import type { FeatureParts } from '../../../service/feature.ts';
 import type { StoredCommands } from '../../../service/stored-commands.ts';
 import type { AttemptLog } from '../../../work/attempt-log.ts';
-import type { Ending } from '../model/ending.ts';
-import { type Awaiting, type Decision, decide, type Job, type Outcome } from '../model/job.ts';
+import { decideAttempt, type Ending, isUndeclared } from '../model/ending.ts';
+import type { Awaiting, Decision, Job, Outcome } from '../model/job.ts';
 import { hasConcurrency } from '../model/lanes.ts';
 import { isScheduled, isSkipped, type Schedule } from '../model/schedule.ts';
 import type { StoredTimings } from '../model/stored-timings.ts';
@@ -158,7 +158,7 @@ export class JobAttempt {
 		const { commands, sender } = this.#parts;
 		const { id, operation, versions, schemaVersion } = this.job;
 		const found = commands.find(operation, { ...versions, schemaVersion });
-		if (found === undefined || this.#isUndeclared) {
+		if (found === undefined || isUndeclared(this.job, this.#schedule)) {
 			const what = isScheduled(this.job)
 				? `has no schedule '${id}'`
 				: `does not need ${this.#address}`;
@@ -175,29 +175,14 @@ export class JobAttempt {
 		return addressIn(this.job.versions.version, this.job.operation);
 	}
 
-	get #isUndeclared(): boolean {
-		return isScheduled(this.job) && this.#schedule === undefined;
-	}
-
 	#decide(outcome: Outcome): Decision | Awaiting {
 		const { host, limits } = this.#parts;
-		const { job } = this;
-		if (this.#isSagaRunning && this.#holdsUpOthers) return { state: 'awaiting', error: '' };
-		if (job.sagaSinceMs !== undefined && outcome !== 'completed' && !this.#isUndeclared) {
-			const hasEnded =
-				outcome.isRejected ||
-				isFlotillaError(outcome.cause, 'FLOTILLA_RESULT_ERASED') ||
-				isFlotillaError(outcome.cause, 'FLOTILLA_SAGA_COMPENSATED');
-			// Any other error says nothing about the saga.
-			return hasEnded ? { state: 'ended' } : { state: 'awaiting', error: outcome.error };
-		}
-		const retry = this.#schedule?.retry ?? job.retry;
-		const decided = decide({ ...job, retry }, outcome, {
-			limits,
-			random: () => host.random.next(),
-		});
-		// A schedule that this version no longer has, nor any other one for hours.
-		return this.#isUndeclared && decided.state === 'failed' ? { state: 'ended' } : decided;
+		const attempt = {
+			job: this.job,
+			schedule: this.#schedule,
+			awaitsSaga: this.#isSagaRunning && this.#holdsUpOthers,
+		};
+		return decideAttempt(attempt, outcome, { limits, random: () => host.random.next() });
 	}
 
 	/** Whether it matters to another job, or to the next run, when this one ends. */

@@ -1,4 +1,4 @@
-// Who is alive, and who owns what, among the processes that deliver the events, run the jobs or run the sagas of a service.
+// The processes that deliver the events, run the jobs or run the sagas of a service are its workers. Two rules hold for all:
 //
 // - A worker is alive while it has a row in `flotilla_leases`. It counts up in that row, and any other worker deletes a row whose
 //   count stands still for too long. No clocks are compared.

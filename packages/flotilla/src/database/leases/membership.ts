@@ -112,6 +112,6 @@ export class Membership {
 }
 
 /** Whether the member of a row must renew it at each poll. */
-export function isProbed({ renewal }: { readonly renewal?: unknown }): boolean {
+function isProbed({ renewal }: { readonly renewal?: unknown }): boolean {
 	return Number(renewal) < 0;
 }

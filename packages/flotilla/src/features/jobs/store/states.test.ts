@@ -19,7 +19,7 @@ import { Store } from './testing-store.ts';
 test('the SQL of each event selects the states of the model, and gives their next ones', async () => {
 	const store = new Store();
 	const events = jobEvents.filter((event) => event in states);
-	assert.equal(events.length, 11);
+	assert.equal(events.length, 10);
 	for (const event of events) {
 		const { from, to } = Reflect.get(states, event) as states.Transition;
 		for (const state of jobStates) {

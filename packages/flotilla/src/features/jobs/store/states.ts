@@ -43,13 +43,12 @@ export const retry: Transition = transitionOf('retry');
 export const replan: Transition = transitionOf('replan');
 export const inherit: Transition = transitionOf('inherit');
 export const cancel: Transition = transitionOf('cancel');
-export const expire: Transition = transitionOf('expire');
 
 // Each of these four has a partial index.
 export const isTimed: Sql = fallDue.from;
 export const isDue: Sql = claim.from;
 export const isAwaiting: Sql = check.from;
-export const isRejected: Sql = expire.from;
+export const isRejected: Sql = transitionOf('expire').from;
 
 export const isDelayed: Sql = inStates((state) => state === 'delayed');
 

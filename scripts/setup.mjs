@@ -15,7 +15,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { runCommand } from './run-command.mjs';
 
-const OLDEST_NODE = 26;
+const OLDEST_NODE = '26.1';
 const POLL_MS = 200;
 const FLAGS = ['--pages', '--benchmarks'];
 
@@ -107,8 +107,13 @@ async function synchronize(directory) {
 	releaseLock();
 }
 
+function orderOf(version) {
+	const [major, minor] = version.split('.').map(Number);
+	return major * 1_000 + minor;
+}
+
 async function main(args) {
-	if (Number.parseInt(process.versions.node, 10) < OLDEST_NODE) {
+	if (orderOf(process.versions.node) < orderOf(OLDEST_NODE)) {
 		throw new Error(`this is Node ${process.versions.node}. Install Node ${OLDEST_NODE} or newer.`);
 	}
 	const start = args.findIndex((arg) => !FLAGS.includes(arg));

@@ -128,10 +128,10 @@ test('the command runs with the installed tools, after the pages, and its exit c
 test('an older Node is told which one is required, and installs nothing', async () => {
 	using checkout = new Checkout();
 	const older = join(checkout.directory, 'older.cjs');
-	writeFileSync(older, "Object.defineProperty(process.versions, 'node', { value: '24.9.0' });");
+	writeFileSync(older, "Object.defineProperty(process.versions, 'node', { value: '26.0.0' });");
 	const { code, output } = await checkout.setup({ NODE_OPTIONS: `--require=${older}` });
 	assert.equal(code, 1);
-	assert.match(output, /this is Node 24\.9\.0\. Install Node 26 or newer/);
+	assert.match(output, /this is Node 26\.0\.0\. Install Node 26\.1 or newer/);
 	assert.deepEqual(checkout.installs, []);
 });
 

@@ -9,7 +9,7 @@ const GOOD: Manifest = {
 	description: 'A package',
 	keywords: ['a'],
 	license: 'Apache-2.0',
-	engines: { node: '>=26' },
+	engines: { node: '>=26.1' },
 	sideEffects: false,
 	exports: { '.': { 'flotilla-src': '', types: '', default: '' } },
 	files: [

@@ -37,7 +37,7 @@ function missingIn({ directory, manifest }: Workspace, paths: readonly string[])
 		'license Apache-2.0': manifest.license === 'Apache-2.0',
 		description: manifest.description,
 		keywords: manifest.keywords?.length,
-		'engines.node >=26': manifest.engines?.node === '>=26',
+		'engines.node >=26.1': manifest.engines?.node === '>=26.1',
 		...(!isOnlyCommand && ofLibrary(manifest)),
 		...Object.fromEntries(
 			['README.md', 'LICENSE'].map((file) => [file, paths.includes(`${directory}/${file}`)]),

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { useCompileCache } from './compile-cache.js';
 
-const OLDEST_NODE = 26;
+const OLDEST_NODE = '26.1';
 const COMMANDS = ['@flotilla/cli', '@flotilla/server/cli'];
 const PARENT_EVERY_MS = 500;
 const SOURCES = '--conditions=flotilla-src';
@@ -21,13 +21,18 @@ const hasCondition =
 	process.execArgv.includes(SOURCES) || (process.env.NODE_OPTIONS ?? '').includes(SOURCES);
 
 endWithNpm();
-if (Number.parseInt(process.versions.node, 10) < OLDEST_NODE) {
+if (orderOf(process.versions.node) < orderOf(OLDEST_NODE)) {
 	fail(
 		'FLOTILLA_NODE_TOO_OLD',
 		`this is Node ${process.versions.node}; Flotilla needs ${OLDEST_NODE}. Install Node ${OLDEST_NODE} or newer.`,
 	);
 } else if (isCheckout && !hasCondition) restartFromSources();
 else await runCommands();
+
+function orderOf(version) {
+	const [major, minor] = version.split('.').map(Number);
+	return major * 1_000 + minor;
+}
 
 async function runCommands() {
 	// Compiling takes half the time of a short command.

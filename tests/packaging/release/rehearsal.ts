@@ -156,5 +156,5 @@ test('Node 24 gets a message that names the required version', async () => {
 	const user = userWith('old', registry.forReading, join(home, 'node_modules', name, 'bin/node'));
 	const { code, output } = await inShell(`${creating.npm} my-app`, user.HOME ?? '', user);
 	assert.equal(code, 2);
-	assert.match(output, /this is Node 24\.\S+ Flotilla needs 26\. Install Node 26 or newer\./);
+	assert.match(output, /this is Node 24\.\S+ Flotilla needs 26\.1\. Install Node 26\.1 or newer\./);
 });

@@ -63,7 +63,7 @@ export function manifestText({ name, platform, orm }: ManifestParts): string {
 		version: '0.1.0',
 		private: true,
 		type: 'module',
-		engines: { node: '>=26' },
+		engines: { node: '>=26.1' },
 		scripts: { ...SCRIPTS, ...library?.scripts },
 		dependencies: sorted({
 			...Object.fromEntries(production),

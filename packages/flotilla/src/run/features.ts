@@ -1,3 +1,4 @@
+import { withSchema } from '../database/migrations/current-schema.ts';
 import type { MigrationPlan } from '../database/migrations/migration-steps.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import { eventStreaming } from '../features/event-streaming/feature.ts';
@@ -20,6 +21,7 @@ import type { Feature } from '../service/uses.ts';
 import { attemptsMigration } from '../work/attempt-store.ts';
 import { idempotencyMigrations } from '../work/idempotency-migrations.ts';
 import { RecordSweeper } from '../work/record-sweeper.ts';
+import { workSchema } from '../work/schema.ts';
 
 /**
  * The built-in features in the order in which they start; they close in reverse. A value is always on. A name is the
@@ -31,7 +33,7 @@ const builtIn: readonly (Feature | string)[] = [
 	feature({ name: 'lifecycle', create: (parts) => new Lifecycle(parts) }),
 	feature({
 		name: 'work',
-		migrations: [...idempotencyMigrations, attemptsMigration],
+		migrations: withSchema(workSchema, [...idempotencyMigrations, attemptsMigration]),
 		create: (parts) => new RecordSweeper(parts),
 	}),
 	twoPhaseCommit,

@@ -7,8 +7,8 @@ import { rowSource } from '../rows/batched-rows.ts';
 import { separateReads } from '../session/single-statement.ts';
 import { sql } from '../statements/sql.ts';
 import { blockingMarks } from './blocking-marks.ts';
+import { withoutHistory } from './current-schema.ts';
 import { baselinedSteps, checkManagedSchema } from './existing-schema.ts';
-import { withColumnsMerged } from './merged-columns.ts';
 import { scriptRunner } from './migration-scripts.ts';
 import {
 	addsEnumValue,
@@ -211,29 +211,18 @@ async function applyPending(
 	}
 	const pending = (await missing(session, target)) ?? steps;
 	const baselined = await baselinedSteps(session, target, pending);
+	const isNew = pending.length === steps.length;
 	const { now, next } = schedule(target, {
 		pending: pending.filter((step) => !baselined.includes(step)),
-		isNew: pending.length === steps.length,
+		isNew,
 	});
 	const scripts = await scriptRunner(session, database, { waits, foreignKeys });
-	const run = async (step: Step): Promise<void> => {
+	for (const step of isNew ? withoutHistory(now) : now) {
 		if (step.sql.trim() !== '') await rejecting(database, step, scripts.run(step));
-	};
-	const leading = database.dialect === 'sqlite' ? mergedSteps(now) : [];
-	// Each of these is one request, so they need not wait for each other.
-	await Promise.all(leading.map(run));
-	for (const step of now.slice(leading.length)) await run(step);
+	}
 	await scripts.end();
 	await record(session, database, [...baselined, ...now], clock.wallMs());
 	return next;
-}
-
-/** The steps of the platform that precede the first of a user, with fewer changes to the schema. */
-function mergedSteps(steps: readonly Step[]): readonly Step[] {
-	const end = steps.findIndex(({ owner }) => owner !== 'flotilla');
-	const leading = end === -1 ? steps : steps.slice(0, end);
-	const scripts = withColumnsMerged(leading.map((step) => step.sql));
-	return leading.map((step, index) => ({ ...step, sql: scripts[index] as string }));
 }
 
 /**

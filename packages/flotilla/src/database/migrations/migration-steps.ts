@@ -10,8 +10,9 @@ import {
 	withIdentityKeysAs,
 	withoutConcurrently,
 } from '../statements/portable-sql.ts';
+import { allSetBased } from '../statements/set-based.ts';
 import { incompatibleStatement } from './compatible-sql.ts';
-import type { Migration, PlatformMigration } from './migration.ts';
+import type { CurrentSchema, Migration, PlatformMigration } from './migration.ts';
 import { unrepeatableStatement } from './non-transactional.ts';
 import { schemaOf, toleratingSchema } from './service-schema.ts';
 
@@ -50,6 +51,7 @@ export interface Step {
 	readonly transaction: boolean;
 	/** The schema of its tables on PostgreSQL, unless that is the platform's. */
 	readonly schema?: string | undefined;
+	readonly result?: CurrentSchema | undefined;
 }
 
 export function stepsOfPlan(database: Database, plan: MigrationPlan, crypto: Cryptography): Step[] {
@@ -106,6 +108,7 @@ function stepsOf(
 			portable,
 			compatible,
 			transaction,
+			result: migration.result,
 		};
 	});
 }
@@ -196,8 +199,10 @@ function knownOf({ sql, dialect, portable, compatible, transaction, schema }: St
 }
 
 /** The SQL of a step within a transaction. */
-export function scriptOf({ sql, portable }: Step, { dialect }: Database): string {
+export function scriptOf({ sql, portable, owner }: Step, { dialect, kind }: Database): string {
 	const script = withoutConcurrently(sql);
-	if (!portable || dialect === 'postgres') return script;
-	return withIdentityKeysAs(script, 'integer primary key autoincrement');
+	if (dialect === 'postgres') return script;
+	const own = portable ? withIdentityKeysAs(script, 'integer primary key autoincrement') : script;
+	// An upgrade must succeed with any number of rows. The platform's migrations obey the rules of `setBased`.
+	return kind === 'replicated' && owner === 'flotilla' ? allSetBased(own) : own;
 }

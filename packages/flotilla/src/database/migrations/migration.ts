@@ -33,4 +33,12 @@ export interface Migration {
 export interface PlatformMigration extends Migration {
 	/** Runs just before `sql`, and is no part of the checksum. Saves data that a released text would lose. */
 	readonly prelude?: string;
+	/** The schema to which its list leads. */
+	readonly result?: CurrentSchema;
+}
+
+/** The tables that a list of the platform's migrations leaves in an empty database. */
+export interface CurrentSchema {
+	readonly script: (dialect: Dialect) => string;
+	readonly migrationCount: number;
 }

@@ -1,4 +1,8 @@
+import { statementsIn } from '../../sql/ddl.ts';
+import { beginsWith } from '../../sql/tokens.ts';
 import { type Sql, sql } from './sql.ts';
+
+const MARK = '/* flotilla: set-based */';
 
 /**
  * Marks a statement of the platform that may change any number of rows, and cannot be cut into batches because its
@@ -10,6 +14,17 @@ export function setBased(statement: Sql): Sql {
 	return sql`${statement} /* flotilla: set-based */`;
 }
 
+/** Marks every statement of a SQLite script that changes rows. */
+export function allSetBased(script: string): string {
+	return statementsIn(script, 'sqlite')
+		.map(({ text, tokens }) =>
+			beginsWith(tokens, 'insert|update|delete|with')
+				? `${text.replace(/;$/, '')}\n${MARK};`
+				: text,
+		)
+		.join('');
+}
+
 export function isSetBased(text: string): boolean {
-	return text.endsWith('/* flotilla: set-based */');
+	return text.endsWith(MARK);
 }

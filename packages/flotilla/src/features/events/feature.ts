@@ -3,6 +3,7 @@ import type { AdministeredQueue } from '../../admin/administered-queue.ts';
 import type { FailedWorkStores } from '../../admin/failed-work-store.ts';
 import { lastingAddress, versionIn } from '../../context/identity.ts';
 import type { Contract } from '../../contract/contract.ts';
+import { withSchema } from '../../database/migrations/current-schema.ts';
 import { separateReads } from '../../database/session/single-statement.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { Database } from '../../host/database.ts';
@@ -44,11 +45,12 @@ import { expectSubscriptions, keepUnknown } from './store/expected-subscriptions
 import { mentionsMigration } from './store/identity-migration.ts';
 import { messagingMigrations } from './store/migrations.ts';
 import { listReaders, renewReader } from './store/readers.ts';
+import { eventsSchema } from './store/schema.ts';
 
 /** The messaging feature: `t.emit`, subscribers, live queries. */
 export const events: Feature = feature({
 	name: 'events',
-	migrations: [...messagingMigrations, mentionsMigration],
+	migrations: withSchema(eventsSchema, [...messagingMigrations, mentionsMigration]),
 	create: (parts) => new Messaging(parts),
 });
 

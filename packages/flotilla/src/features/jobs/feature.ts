@@ -3,6 +3,7 @@ import type { FailedWorkStores } from '../../admin/failed-work-store.ts';
 import { lastingAddress } from '../../context/identity.ts';
 import type { Operation } from '../../contract/compile-operations.ts';
 import type { LaneOptions } from '../../contract/definition.ts';
+import { withSchema } from '../../database/migrations/current-schema.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { imported } from '../../host/lazy-import.ts';
 import { type FeatureInstance, type FeatureParts, feature } from '../../service/feature.ts';
@@ -21,6 +22,7 @@ import { Enqueuer } from './runner/enqueuer.ts';
 import { QueueClock } from './runner/queue-clock.ts';
 import { jobsMigrations } from './store/migrations.ts';
 import { hasJobs } from './store/queue.ts';
+import { jobsSchema } from './store/schema.ts';
 import { findUnreadable } from './store/stored-jobs.ts';
 
 /** The jobs of one service. */
@@ -36,7 +38,7 @@ interface Queue extends JobDispatcherParts {
 /** The jobs feature: `t.enqueue`, `t.cancelJob` and `schedules`. */
 export const jobs: Feature = feature({
 	name: 'jobs',
-	migrations: jobsMigrations,
+	migrations: withSchema(jobsSchema, jobsMigrations),
 	create: (parts) => new Jobs(parts),
 });
 

@@ -138,11 +138,11 @@ test('a set-based statement and the rows around it are rolled back with their tr
 	}
 });
 
-test('a migration changes many rows by a statement that is marked as set-based', async () => {
+test('a migration of the platform changes any number of rows', async () => {
 	const name = `test-${databases++}`;
 	const [a, b] = await Promise.all([group.open('a', name), group.open('b', name)]);
 	const table = { name: 'table', sql: 'create table words (word text primary key, state text)' };
-	const text = "update words set state = 'new' /* flotilla: set-based */;";
+	const text = "update words set state = 'new';";
 	await migrate(a, { platform: [table], service: [] }, group.host);
 	await write(a, sql`insert into words select key, 'old' from ${keys}`);
 	await migrate(a, { platform: [table, { name: 'states', sql: text }], service: [] }, group.host);

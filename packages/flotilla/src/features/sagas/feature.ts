@@ -4,6 +4,7 @@ import type { Context } from '../../context/context.ts';
 import { currentContext } from '../../context/current.ts';
 import { ownerOf, type TenantOptions } from '../../context/tenant-ids.ts';
 import { commandsByName } from '../../contract/commands-by-name.ts';
+import { withSchema } from '../../database/migrations/current-schema.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { imported } from '../../host/lazy-import.ts';
 import { checkNeeded } from '../../service/check-needed.ts';
@@ -21,11 +22,12 @@ import type { AdministeredSagas } from './admin/administration.ts';
 import { livingSagas, livingSagasHandler } from './runner/living-sagas.ts';
 import type { RunningService, ServiceSagas } from './runner/service-sagas.ts';
 import { sagasMigrations } from './store/migrations.ts';
+import { sagasSchema } from './store/schema.ts';
 
 /** The sagas feature: `saga`, `sagaStatus`, `sagaResult`, and `t.startSaga`, `t.signal` and `t.cancelSaga`. */
 export const sagas: Feature = feature({
 	name: 'sagas',
-	migrations: sagasMigrations,
+	migrations: withSchema(sagasSchema, sagasMigrations),
 	create: (parts) => new SagasFeature(parts),
 });
 

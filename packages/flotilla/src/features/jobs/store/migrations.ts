@@ -171,7 +171,7 @@ update flotilla_jobs set since_version = coalesce(since_version, version), state
 	when place is not null then 'due'
 	when failed_attempts > 0 or ordering_key is not null then 'retrying'
 	else 'delayed' end
-where state not in ('delayed', 'behind') or since_version is null /* flotilla: set-based */;
+where state not in ('delayed', 'behind') or since_version is null;
 alter table flotilla_jobs add constraint flotilla_jobs_state check (case
 	when worker is null then state in ('delayed', 'retrying', 'due', 'behind', 'awaiting', 'failed', 'rejected')
 	else state in ('running', 'checking') end);

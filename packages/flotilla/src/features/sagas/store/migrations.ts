@@ -188,9 +188,9 @@ alter table flotilla_saga_steps rename column is_undoable to is_compensable;
 update flotilla_sagas set since_version = coalesce(since_version, version),
 	state = case state when 'sleeping' then 'waiting' when 'undoing' then 'compensating' when 'blocked' then 'failed' else state end,
 	outcome = case outcome when 'answered' then 'completed' else outcome end
-where state <> 'expected' /* flotilla: set-based */;
+where state <> 'expected';
 update flotilla_saga_steps set state = case state when 'refused' then 'rejected' else 'compensated' end
-where state in ('refused', 'undone') /* flotilla: set-based */;`,
+where state in ('refused', 'undone');`,
 	),
 };
 

@@ -1,4 +1,4 @@
-// Type-checks every `ts` fence of README.md, ARCHITECTURE.md and docs/, and executes `ts run` and `sh run`. A fence
+// Type-checks every `ts` fence of README.md and docs/, and executes `ts run` and `sh run`. A fence
 // `ts continues` extends the one before it; the other fences of a page can import `ts file=NAME`.
 import assert from 'node:assert/strict';
 import { type ExecFileException, execFile } from 'node:child_process';
@@ -60,7 +60,7 @@ async function typeCheck(scripts: readonly Example[]): Promise<string[]> {
 }
 
 const textOf = (page: string): string => readFileSync(join(root, page), 'utf8');
-const pages = globSync(['README.md', 'ARCHITECTURE.md', 'docs/**/*.md'], { cwd: root }).sort();
+const pages = globSync(['README.md', 'docs/**/*.md'], { cwd: root }).sort();
 const fences = pages.flatMap((page) => fencesOf(page, textOf(page)));
 const examples = examplesOf(fences);
 const complaints = examples.length > 0 ? await typeCheck(examples) : [];

@@ -48,7 +48,9 @@ test('the simulator has its own layers', () => {
 
 test('the code map lists every layer, in this order', () => {
 	const root = new URL('../../', import.meta.url);
-	const map = readFileSync(new URL('ARCHITECTURE.md', root), 'utf8');
+	const map = ['', 'packages/simulator/', 'packages/protocols/']
+		.map((directory) => readFileSync(new URL(`${directory}ARCHITECTURE.md`, root), 'utf8'))
+		.join('\n');
 	for (const [src, layers] of Object.entries(LAYERS)) {
 		const [, table = ''] = map.split(`\`${src.slice(0, -1)}\`, from the lowest layer up`);
 		const [rows = ''] = table.split('\n\n').filter((part) => part.startsWith('|'));

@@ -285,7 +285,10 @@ class History {
 			[...Map.groupBy(some, ({ run }) => run?.name).values()].flatMap((same) => same.slice(0, 1)),
 		);
 		const isBusy = isOld && transactions.length > count;
-		const last = [...new Set([...(isBusy ? ofEach : []), ...transactions])].slice(0, count);
+		// Idle ones must not crowd out those that have made the row what it is.
+		const surplus = idle.slice(count / 2);
+		const ranked = [...transactions.filter((one) => !surplus.includes(one)), ...surplus];
+		const last = [...new Set([...(isBusy ? ofEach : []), ...ranked])].slice(0, count);
 		return last.flatMap((transaction) => writes.get(transaction) ?? []);
 	}
 

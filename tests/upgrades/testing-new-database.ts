@@ -85,7 +85,9 @@ export function testNewDatabase(
 
 	test(`a new database runs no migration that a schema covers, on ${name}`, options, async () => {
 		const content = await contentAfter(databases(), (migration) =>
-			migration.result ? { ...migration, sql: 'create table history (n bigint)', transaction: true } : migration,
+			migration.result
+				? { ...migration, sql: 'create table history (n bigint)', transaction: true }
+				: migration,
 		);
 		assert.equal('table history' in content, false);
 		for (const table of ['once', 'log', 'jobs', 'sagas'])

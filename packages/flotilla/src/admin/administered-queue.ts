@@ -19,7 +19,7 @@ export function readQueue<T>({ database, clock }: AdministeredQueue, work: Work<
 }
 
 /** Runs `work` in a transaction, and wakes the queue if it returns a changed item. */
-export async function changeQueue<T>(
+export async function changeQueue<T extends NonNullable<unknown>>(
 	{ database, clock, wake }: AdministeredQueue,
 	work: Work<T | undefined>,
 ): Promise<T | undefined> {

@@ -6,7 +6,7 @@ import type { Dialect } from '../../../host/database.ts';
 
 /** The start point `oldest` showed that a process had deleted events without moving `deleted`. */
 const deletedPosition: Migration = {
-	name: 'flotilla-0070-deleted-position',
+	name: 'flotilla-0072-deleted-position',
 	compatible: false,
 	sql: `
 update flotilla_start_points set position = (select min(position) from flotilla_log) - 1
@@ -19,7 +19,7 @@ delete from flotilla_start_points where reader = '/log' and event = 'oldest';`,
 
 /** A reader that has not said which events it knows is known to have those to which it subscribes. */
 const knownEvents: Migration = {
-	name: 'flotilla-0071-known-events',
+	name: 'flotilla-0073-known-events',
 	compatible: false,
 	sql: inEachDialect((dialect) => {
 		const addresses =
@@ -70,7 +70,7 @@ function keyHashSql(dialect: Dialect): string {
 
 /** Each row belongs to exactly one share. */
 const keyHashes: Migration = {
-	name: 'flotilla-0072-key-hashes',
+	name: 'flotilla-0074-key-hashes',
 	compatible: false,
 	sql: inEachDialect((dialect) =>
 		['flotilla_log', 'flotilla_parked']

@@ -2,7 +2,7 @@ import type { FailedWork } from '../../../admin/failed-work.ts';
 import type { StoreFilter } from '../../../admin/failed-work-store.ts';
 import type { Listing, Pager } from '../../../admin/page.ts';
 import { type Sql, sql } from '../../../database/statements/sql.ts';
-import type { SqlSession } from '../../../host/database.ts';
+import type { SqlResult, SqlSession } from '../../../host/database.ts';
 import type { StoredEvent } from '../model/event.ts';
 import { failedEventId, neverMs, parseFailedEventId } from '../model/parked-key.ts';
 import { isOneOf } from './log.ts';
@@ -100,8 +100,8 @@ export async function discardEvent(
 }
 
 /** Makes failed events due. One attempt remains counted, so that the next one goes through the attempt log. */
-export async function retryFailed(session: SqlSession, ids: readonly string[]): Promise<void> {
-	await session.query(sql`
+export function retryFailed(session: SqlSession, ids: readonly string[]): Promise<SqlResult> {
+	return session.query(sql`
 		update flotilla_parked set attempts = 1, next_at_ms = 0
 		where attempts > 0 and ${rowsOf(ids)}`);
 }

@@ -226,7 +226,8 @@ test('calls are aimed at the moment between the read and the write of a job', as
 test('users fill a waiting list, and react to an offer that no response has shown', async (t) => {
 	const waitlist = import.meta.resolve('./waitlist/app.ts');
 	let accepted = 0;
-	for (let seed = 1; seed <= 5; seed++) {
+	// A seed accepts about one offer on average, and a third of them accept none.
+	for (let seed = 1; seed <= 12 && (seed <= 5 || accepted < 5); seed++) {
 		const report = await simulate(waitlist, { seed, faults: 'none', instances: 1 }, (world) =>
 			world.runWorkload(),
 		);

@@ -17,7 +17,7 @@ const titleOf = ({ engine, isInMesh }: Cell): string => (isInMesh ? `${engine}, 
 
 const isFull = (process.env.FLOTILLA_FULL ?? process.env.UPDATE_MATRIX) !== undefined;
 const page = readFileSync(PAGE, 'utf8');
-const part = /(?<=<!-- results of tests\/matrix -->\n\n)[\s\S]*?(?=\n\n<!-- end -->)/;
+const part = /(?<=<!-- results of tests\/topologies\/matrix -->\n\n)[\s\S]*?(?=\n\n<!-- end -->)/;
 const published = part.exec(page)?.[0] ?? '';
 
 /** Returns the reason of a rejection that the page gives for a cell. */

@@ -207,11 +207,11 @@ export const truthful: Simulation = simulation(
 		const diary = world.client(Diary);
 		await steadyCalls(world, { forMs: 1_000, everyMs: 50 }, () => diary.count());
 		const ids = Array.from({ length: 16 }, (_, index) => `${index}`);
-		const begun = ids.map((id) => timed(world, id, diary.begin({ id, workMs: 2_000 })));
+		const entry = { workMs: 2_000, latestMs: Date.now() + WORK_MS };
+		const begun = ids.map((id) => timed(world, id, diary.begin({ id, ...entry })));
 		await world.sleep(WORK_MS);
 		// One instance commits unheard. The second attempts fail in the other one, and have no effect.
 		world.faults.partition(['diary-1'], ['client-1']);
-		await world.client(Clerk).forward({ id: 'other' });
 		const calls = await Promise.all(begun);
 		await world.sleep(2_000);
 		const written = world.rows('diary')`select id from entries`.map(({ id }) => id);

@@ -28,10 +28,11 @@ const diary = service(Diary, { migrations: [{ name: '0001', sql: tables }] }, ({
 		},
 		commands: {
 			write,
-			begin: async (entry) => {
-				if ((await count()) > 0) throw new Error('The diary has begun.');
-				await write(entry);
-			},
+			// Only a failure of the first thing that a handler does is known to have had no effect.
+			begin: (entry) =>
+				Date.now() > entry.latestMs
+					? tx(() => Promise.reject(new Error('The diary has begun.')))
+					: write(entry),
 			setTitle: ({ title }) =>
 				tx(async (t) => void (await t.run`update titles set title = ${title}`)),
 		},

@@ -13,8 +13,8 @@ export const Diary = contract('diary', {
 	commands: {
 		/** Works for `workMs` before its transaction. */
 		write: { input: Entry },
-		/** Like `write`, but fails if the diary has an entry when it begins. */
-		begin: { input: Entry },
+		/** Like `write`, but fails if it starts after `latestMs`. */
+		begin: { input: Entry.extend({ latestMs: z.number() }) },
 		setTitle: { input: z.object({ title: z.string() }), idempotent: true },
 	},
 });

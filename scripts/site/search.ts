@@ -7,6 +7,12 @@ const weights: readonly (readonly [RegExp, number])[] = [
 	[/^docs\/(?:reference\/api|decisions)\/|^benchmarks\/|^CHANGELOG\.md$/, 0.2],
 ];
 
+/** A weight around a page replaces that of its headings, so those of a guide get their own. */
+const HEADING_WEIGHT = 8;
+
+/** Matches fences too, so that a line of code is not taken for a heading. */
+const FENCE_OR_HEADING = /^```[\s\S]*?^```|^## (.+)$/gm;
+
 const ERROR_HEADING = /^## FLOTILLA_(\w+)$/gm;
 
 /** Adds the markup for the search to the body of a page. @param path In the repository. */
@@ -16,9 +22,17 @@ export function forSearch(path: string, body: string): string {
 		(heading, name) => `${heading}\n\n${foundBy(partsOf(name))}`,
 	);
 	const weight = weights.find(([pattern]) => pattern.test(path))?.[1];
-	return weight === undefined
-		? text
-		: `<div class="sl-markdown-content" data-pagefind-weight="${weight}">\n\n${text}\n\n</div>\n`;
+	if (weight === undefined) return text;
+	const marked = weight > 1 ? withHeavyHeadings(text) : text;
+	return `<div class="sl-markdown-content" data-pagefind-weight="${weight}">\n\n${marked}\n\n</div>\n`;
+}
+
+function withHeavyHeadings(text: string): string {
+	return text.replaceAll(FENCE_OR_HEADING, (match, title) =>
+		title === undefined
+			? match
+			: `## <span data-pagefind-weight="${HEADING_WEIGHT}">${title}</span>`,
+	);
 }
 
 /** A query matches the beginning of a word, so each ending of a name is one: `KEY_REUSED`, `REUSED`. */

@@ -50,6 +50,12 @@ test('the search weighs a guide above other pages, and the changelog and the API
 		assert.ok(weightOf(path) < weightOf('docs/reference/running.md'), path);
 });
 
+test('the headings of a guide weigh more than its text, and its code stays as it is', () => {
+	const page = forSearch('docs/build/jobs.md', '## Run a job\n\n```md\n## Code\n```\n');
+	assert.match(page, /^## <span data-pagefind-weight="8">Run a job<\/span>$/m);
+	assert.match(page, /^## Code$/m);
+});
+
 test('the search finds an error code from each of its words on', () => {
 	assert.match(
 		forSearch('docs/reference/errors.md', '## FLOTILLA_IDEMPOTENCY_KEY_REUSED\n'),

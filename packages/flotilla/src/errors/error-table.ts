@@ -457,7 +457,7 @@ export const errorTable = {
 		when: 'The data directory was written by a newer version.',
 		effect: 'none',
 		status: 500,
-		remedy: 'Run that version. The directory was not changed.',
+		remedy: 'Run that version. The data was not changed.',
 	},
 	FLOTILLA_BACKUP_FAILED: {
 		when: 'A backup, a restore or a move was rejected, or could not be completed.',

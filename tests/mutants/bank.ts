@@ -152,7 +152,8 @@ export const bank: readonly Mutant[] = [
 				'					const outcome = await database.transaction(run, isolation);\n',
 				`					const outcome = await database.transaction(run, isolation);
 					for (const part of parts) {
-						await database.transaction(async (session) => (part as any).writeLate(session));
+						const late = part as typeof part & { writeLate: typeof part.write };
+						await database.transaction(async (session) => late.writeLate(session));
 					}
 `,
 			],

@@ -11,6 +11,7 @@ import {
 	splitScript,
 	type Token,
 } from 'flotilla/internal';
+import { textTypes } from './type-ids.ts';
 
 const COLLATE = ' collate "C"';
 const TEXT = 'text|varchar|char|character';
@@ -29,11 +30,11 @@ interface Insertion {
 /**
  * Returns a statement or a script whose text has the collation "C". Keeps any collation that it names itself.
  *
- * @param declaredTypes The type of each parameter, or 0 if the server infers it.
+ * @param parameterTypes The type of each parameter, or 0 while it is unknown.
  */
-export function inByteOrder(sql: string, declaredTypes: readonly number[] = []): string {
+export function inByteOrder(sql: string, parameterTypes: readonly number[] = []): string {
 	const insertions = splitScript(sql, 'postgres').flatMap(({ tokens }) => [
-		...(hasPhrase(tokens, 'collate') ? [] : inExpressions(tokens, declaredTypes)),
+		...(hasPhrase(tokens, 'collate') ? [] : inExpressions(tokens, parameterTypes)),
 		...inColumns(tokens),
 	]);
 	let [result, from] = ['', 0];
@@ -76,19 +77,19 @@ function columnDefinitions(tokens: readonly Token[]): readonly (readonly Token[]
 
 function* inExpressions(
 	tokens: readonly Token[],
-	declaredTypes: readonly number[],
+	parameterTypes: readonly number[],
 ): Iterable<Insertion> {
-	// The server drops the collation of a constant that turns out to be no text, but rejects it once it knows the type.
-	const hasNoTypeYet = (token: Token | undefined): token is Token =>
-		token?.kind === 'string' ||
-		(token?.kind === 'parameter' &&
-			declaredTypes[Number(token.value.slice(1)) - 1] === 0 &&
-			!tokens.some((other) => other !== token && isSyntax(other, token.value)));
+	const typeOf = ({ kind, value }: Token): number | undefined =>
+		kind === 'parameter' ? parameterTypes[Number(value.slice(1)) - 1] : undefined;
+	// The server drops the collation of a string that turns out to be no text. It does that for a parameter too, but rejects the
+	// same statement when it analyses it again, as it does after each change of the statistics.
+	const takesCollation = (token: Token | undefined): token is Token =>
+		token !== undefined && (token.kind === 'string' || textTypes.has(typeOf(token)));
 	for (const column of startsOfRecursions(tokens)) {
 		const [first, second] = column;
 		const isText =
 			second === undefined
-				? hasNoTypeYet(first)
+				? first !== undefined && (typeOf(first) === 0 || takesCollation(first))
 				: beginsWith(column.slice(1), ':: text') && column.length === 3;
 		if (isText || outermost(column).some((token) => isSyntax(token, '||')))
 			yield* around(first, column.at(-1), `)::text${COLLATE}`);
@@ -104,9 +105,10 @@ function* inExpressions(
 				yield* around(token, tokens[at + 2 + inside.length]);
 		} else if (isSyntax(token, 'values') && isAfter('(')) {
 			const values = itemsAt(tokens, at + 1).flatMap((row) => itemsAt(row, 1));
-			for (const [only, more] of values) if (!more && hasNoTypeYet(only)) yield* around(only, only);
+			for (const [only, more] of values)
+				if (!more && takesCollation(only)) yield* around(only, only);
 		} else if (isAfter('->>|then|else') || comparesConstants(tokens, at)) {
-			if (hasNoTypeYet(token)) yield* around(token, token);
+			if (takesCollation(token)) yield* around(token, token);
 		} else if (isSelected(tokens, at) && isOnlyText(token)) {
 			// In a union, the server infers no type for a constant with a collation.
 			yield* around(token, token, `::text${COLLATE})`);

@@ -51,6 +51,7 @@ const queries = (one: string, other: string): readonly SqlStatement[] => [
 	sql`select word, rank from seeds order by rank`,
 	// These take a parameter for another type than text.
 	sql`select id from words where id > case when id > 3 then ${5} else id - 1 end order by id`,
+	sql`select id from words where id > case when id > 3 then id - 1 else ${'2'} end order by id`,
 	sql`select id from words where case when id > 3 then ${true} else false end order by id`,
 ];
 
@@ -95,6 +96,14 @@ async function assertSameAsSqlite(words: ReturnType<typeof wordsOf>, databases: 
 		}),
 		{ numRuns: process.env.FLOTILLA_FULL ? 1_000 : 15 },
 	);
+	// The server analyses a prepared statement again when its table has new statistics, and then knows the types of the parameters.
+	const all = () =>
+		onServer.database.transaction((session) =>
+			Promise.all(queries('a', 'B').map(async (each) => (await session.query(each)).rows)),
+		);
+	const before = await all();
+	await onServer.database.exclusive((session) => session.script('analyze words'));
+	assert.deepEqual(await all(), before);
 	const lookUps = [
 		sql`explain select id from words where lower(word) = lower(${'a'})`,
 		sql`explain select id from words where body ->> 'title' = ${'a'}`,

@@ -346,7 +346,8 @@ export class Pipeline {
 		const isUnconfirmed = followsColumns && !step.description.isConfirmed && !step.wasDescribed;
 		if (
 			(types === undefined || isUnconfirmed) &&
-			values.some(statement.isExact ? needsTypes : Array.isArray)
+			(statement.textFor !== undefined ||
+				values.some(statement.isExact ? needsTypes : Array.isArray))
 		) {
 			if (types === undefined) flight.endsWithDescribe = step.wasDescribed = true;
 			else flight.assumed.push({ statement, types });
@@ -381,7 +382,9 @@ export class Pipeline {
 		const { statement } = step;
 		const differ = (types: readonly number[] = []): boolean =>
 			types.some((type, index) => type !== found[index]);
-		if (differ(statement.parameterTypes)) statement.revision += 1;
+		const text = statement.textFor?.(found) ?? statement.text;
+		if (differ(statement.parameterTypes) || text !== statement.text) statement.revision += 1;
+		statement.text = text;
 		statement.parameterTypes = found;
 		step.description.isConfirmed = true;
 		// The statement is on its way, and only closing the connection is sure to undo it.

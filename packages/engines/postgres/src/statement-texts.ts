@@ -7,10 +7,13 @@ import {
 	textOf,
 } from 'flotilla/internal';
 import { declaredType } from './encoding.ts';
+import { types } from './type-ids.ts';
 
 /** A statement in PostgreSQL's notation. */
 export interface PostgresStatement {
-	readonly text: string;
+	text: string;
+	/** Set if the text depends on the types of the parameters. The server must then describe the statement before it runs. */
+	readonly textFor?: ((parameterTypes: readonly number[]) => string) | undefined;
 	/** The name of the prepared statement. Empty if the server does not keep it. */
 	name: string;
 	/** The types of the parameters, with 0 for each that the server infers. */
@@ -60,7 +63,7 @@ export class StatementTexts {
 	readonly #guards: Map<string, PostgresStatement> = new Map();
 	#prepared = 0;
 	/** Changes each statement and script before the server gets it. */
-	readonly adapt: (sql: string, declaredTypes?: readonly number[]) => string;
+	readonly adapt: (sql: string, parameterTypes?: readonly number[]) => string;
 
 	constructor(adapt: StatementTexts['adapt'] = (sql) => sql) {
 		this.adapt = adapt;
@@ -93,8 +96,13 @@ export class StatementTexts {
 		const description = descriptionOf(strings, 'postgres');
 		rejectReservedVerb(strings, 'postgres');
 		const declaredTypes = values.map((value) => declaredType(value, isRaw));
+		const textFor = (parameterTypes: readonly number[]): string => this.adapt(text, parameterTypes);
+		const [first, ofTexts] = [declaredTypes, declaredTypes.map((type) => type || types.text)].map(
+			textFor,
+		);
 		const statement = {
-			text: this.adapt(text, declaredTypes),
+			text: first as string,
+			textFor: first === ofTexts ? undefined : textFor,
 			name: '',
 			declaredTypes,
 			parameterTypes: undefined,

@@ -85,38 +85,82 @@ test('a loser that the code awaits again gets the signal that has come in betwee
 	assert.equal(await saga.result(), 'card');
 });
 
-test('a loser inside an async function comes after the wait that has replaced it', async () => {
-	await using replay = new Replay();
-	const saga = await begin(replay, {
-		async main(s) {
-			const payer = async () => (await paid(s)).toUpperCase();
-			for (const ms of [100, 100]) await Promise.race([payer(), s.sleep('patience', ms)]);
-			return Promise.race([payer(), s.sleep('the last time', dayMs)]);
-		},
-	});
-	await saga.reached('sleep the last time');
-	await saga.signal('paid', 'card');
-	assert.equal(await saga.result(), 'CARD');
-});
+const payer = async (s: Steps): Promise<string> => (await paid(s)).toUpperCase();
 
-test('losers inside `Promise.all` come after the wait that has replaced them', async () => {
+/** Races in which nothing shows that the wait has lost. */
+const hidden: Readonly<Record<string, (s: Steps) => Promise<unknown>>> = {
+	'an async function': (s) => Promise.race([payer(s), s.sleep('patience', 100)]),
+	'`Promise.all`': (s) =>
+		Promise.race([Promise.all([paid(s), s.wait('packed', z.null())]), s.sleep('patience', 100)]),
+	'another race': (s) => Promise.race([Promise.race([paid(s)]), s.sleep('patience', 100)]),
+	'a branch with an earlier step': (s) =>
+		Promise.race([s.step('ask', () => {}).then(() => payer(s)), s.sleep('patience', 100)]),
+};
+
+for (const [name, race] of Object.entries(hidden)) {
+	for (const moment of ['before', 'after']) {
+		test(`a loser inside ${name} fails the saga, if the signal comes ${moment} the next wait begins`, async () => {
+			await using replay = new Replay();
+			const saga = await begin(replay, {
+				async main(s) {
+					await race(s);
+					await s.wait('go', z.null());
+					return paid(s);
+				},
+			});
+			await saga.reached('wait go');
+			if (moment === 'before') await saga.signal('paid', 'card');
+			await saga.resting();
+			await saga.signal('go');
+			const { state, error } = await saga.resting();
+			assert.equal(state, 'failed');
+			assert.match(String(error), /FLOTILLA_WAITS_OVERLAP.*'wait paid#2'.*'wait paid'/);
+		});
+	}
+}
+
+test('a saga whose waits overlap continues with the signal once its code is corrected', async () => {
 	await using replay = new Replay();
-	const saga = await begin(replay, {
+	const code = (wait: (s: Steps) => Promise<string>): Record<string, Code> => ({
 		async main(s) {
-			const both = Promise.all([paid(s), s.wait('packed', z.null())]);
-			await Promise.race([both, s.sleep('patience', 100)]);
+			await Promise.race([wait(s), s.sleep('patience', 100)]);
 			return paid(s);
 		},
 	});
-	await saga.reached('wait paid#2');
-	await saga.signal('paid', 'card');
+	const before = await begin(replay, code(payer));
+	await before.reached('sleep patience');
+	replay.clock.advance(200);
+	assert.equal((await before.resting()).state, 'failed');
+	await before.signal('paid', 'card');
+	await before.stop();
+	const saga = await begin(replay, code(paid));
+	await saga.retry();
 	assert.equal(await saga.result(), 'card');
 });
 
+/** Ways to need a payment and a sleep, in which the payment comes first. */
+const joins: Readonly<Record<string, (s: Steps) => Promise<unknown>>> = {
+	'`Promise.all`': async (s) => (await Promise.all([payer(s), s.sleep('rest', 100)]))[0],
+	'a later `await`': async (s) => {
+		const payment = payer(s);
+		await s.sleep('rest', 100);
+		return payment;
+	},
+};
+
+for (const [name, join] of Object.entries(joins)) {
+	test(`a wait may follow one whose result has joined the code by ${name}`, async () => {
+		await using replay = new Replay();
+		const saga = await begin(replay, {
+			main: async (s) => [await join(s), await join(s), await join(s)],
+		});
+		for (const by of ['ada', 'bob', 'cy']) await saga.signal('paid', by);
+		assert.deepEqual(await saga.result(), ['ADA', 'BOB', 'CY']);
+	});
+}
+
 const concurrent: Readonly<Record<string, Code>> = {
 	'begin together': (s) => Promise.all([paid(s), paid(s)]),
-	'are in parallel branches': (s) =>
-		Promise.all([10, 100].map((ms) => s.sleep(`${ms}`, ms).then(() => paid(s)))),
 	'are awaited later': async (s) => {
 		const first = paid(s);
 		await s.sleep('between', 10);

@@ -124,6 +124,13 @@ export const errorTable = {
 		status: 500,
 		remedy: 'Make the call inside `s.step`.',
 	},
+	FLOTILLA_WAITS_OVERLAP: {
+		when: 'A saga began to wait for a signal, although its code had gone on without the result of an earlier wait for it. That one may have lost a race, and would swallow the signal.',
+		effect: 'none',
+		status: 500,
+		remedy:
+			'Use `timeoutMs` or `s.waitForAny`, or pass `s.wait` directly to `Promise.race`. Give parallel branches their own signals. Then retry the saga.',
+	},
 	// Locks.
 	FLOTILLA_LOCK_BUSY: {
 		when: 'A lock could not be acquired within `waitMs`.',

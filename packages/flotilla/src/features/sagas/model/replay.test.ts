@@ -83,6 +83,7 @@ class World {
 		};
 		const journal = new Journal([...this.#entries.values()]);
 		const s = new Attempt({
+			dependsOn: async () => true,
 			journal,
 			clock,
 			write,

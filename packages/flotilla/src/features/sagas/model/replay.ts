@@ -14,7 +14,9 @@ const deprecated = '"deprecated"';
 
 /** The run of the code from its beginning, or from one outcome, until it awaits the next. */
 export interface Turn {
-	/** The turn that has asked for the outcome. */
+	/** The step of that outcome. */
+	readonly step?: string;
+	/** The turn that has asked for it. */
 	readonly cause?: Turn;
 }
 
@@ -70,6 +72,11 @@ export class Replay {
 		return promise;
 	}
 
+	/** Whether the code waits for the outcome of a step. */
+	awaits(step: string): boolean {
+		return this.#questions.has(step);
+	}
+
 	hasReached(step: string): boolean {
 		return !this.#unreached.has(step);
 	}
@@ -111,7 +118,7 @@ export class Replay {
 		}
 		if (next === undefined) return false;
 		const { resolve, reject, read, turn } = this.#questions.get(next.step) as Question;
-		this.#turn = { cause: turn };
+		this.#turn = { step: next.step, cause: turn };
 		this.#questions.delete(next.step);
 		this.#ready.delete(next.step);
 		if (next.state === 'rejected') reject(readValue(next.value));

@@ -20,6 +20,7 @@ async function attempt(
 	};
 	const journal = new Journal(entries);
 	const s = new Attempt({
+		dependsOn: async () => true,
 		journal,
 		isCompensating,
 		clock,

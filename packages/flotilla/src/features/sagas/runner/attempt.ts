@@ -10,6 +10,7 @@ import { type Incompatibility, incompatibilityOf, incompatible } from '../model/
 import type { Change, Entry, Journal } from '../model/journal.ts';
 import { Replay, type ResultReader } from '../model/replay.ts';
 import type { Ending, StepFailure } from '../model/saga.ts';
+import { overlappingWaits, type Rivals } from '../model/signal-order.ts';
 import type { StepPlan } from '../model/step-options.ts';
 import { compensationOf } from '../model/step-parts.ts';
 import { anyResult, readResult, storedResult } from '../model/step-result.ts';
@@ -23,6 +24,10 @@ export interface AttemptParts extends OpenWaitsParts, JournalWriterParts, Compen
 	readonly isCompensating: boolean;
 	/** Whether the attempt ends after the replay, with `replayed`, before it has had any effect. */
 	readonly isDryRun?: boolean;
+	/** Makes a dry run end as soon as the code is stuck: with `replayed` if it has not asked for this step. */
+	readonly probe?: { readonly step: string; readonly onEnter: () => void } | undefined;
+	/** Whether the code needs the outcome of one step to reach another one. */
+	readonly dependsOn: (step: string, earlier: string) => Promise<boolean>;
 	/** Runs a part of a step under a timeout, with its own keys for the commands that it calls. */
 	readonly within: (
 		part: string,
@@ -110,6 +115,7 @@ export class Attempt {
 	/** Called when the handler calls `saga`. */
 	enter(): void {
 		this.#hasEntered = true;
+		this.#parts.probe?.onEnter();
 		if (this.#held !== undefined) this.#evaluateSoon();
 	}
 
@@ -165,15 +171,28 @@ export class Attempt {
 		read: ResultReader = (entry) => readResult(entry, anyResult),
 	): Promise<unknown> {
 		const step = this.#replay.stepOf(name);
-		const perform = async (): Promise<void> => this.#waits.add(step, wait);
 		const { order } = this.#waits;
+		const rivals = Promise.withResolvers<Rivals>();
+		const { signals } = wait;
+		const perform = async (): Promise<void> => {
+			const isNew = signals.length > 0 && this.#journal.find(step) === undefined;
+			if (isNew) await this.#rejectRivals(step, await rivals.promise);
+			this.#waits.add(step, wait);
+		};
 		const outcome = this.#ask({ step, perform }, (entry) => {
-			order.end(step);
+			order.end(step, entry.value !== '');
 			return entry.value === '' ? undefined : read(entry);
 		});
-		const { signals } = wait;
-		if (signals.length > 0) order.begin(step, { signals, outcome, turn: this.#replay.turn });
+		if (signals.length > 0)
+			rivals.resolve(order.begin(step, { signals, outcome, turn: this.#replay.turn }));
 		return outcome;
+	}
+
+	async #rejectRivals(step: string, { open: [open], served }: Rivals): Promise<void> {
+		if (open !== undefined) throw overlappingWaits(step, open);
+		for (const rival of served) {
+			if (!(await this.#parts.dependsOn(step, rival))) throw overlappingWaits(step, rival);
+		}
 	}
 
 	/** See `Replay.watched`. */
@@ -299,6 +318,7 @@ export class Attempt {
 		this.#replayTimer?.cancel();
 		// Deliver one outcome in each turn, so that the saga's code reacts to it before it gets the next one.
 		if (this.#deliverNext()) this.#evaluateSoon();
+		else if (this.#parts.probe !== undefined) this.#endProbe(this.#parts.probe.step);
 		else if (this.#held !== undefined) this.#endReplay(this.#held);
 		else if (this.#onCaughtUp !== undefined) this.#onCaughtUp();
 		else if (this.#ending === undefined && this.#waits.needsPoll) {
@@ -342,6 +362,13 @@ export class Attempt {
 		} else if (!hasReplayed) this.#giveUpReplay(held, isCompensating ? missing : undefined);
 		else if (isDryRun) this.#finish({ type: 'replayed' });
 		else this.#resume(held);
+	}
+
+	#endProbe(step: string): void {
+		const ending = this.#ending;
+		if (this.#replay.awaits(step)) this.#finish({ type: 'completed', result: undefined });
+		else if (ending?.type === 'failed') this.#finish(ending);
+		else if (this.#hasEntered || ending !== undefined) this.#finish({ type: 'replayed' });
 	}
 
 	#resume(held: readonly Task[]): void {

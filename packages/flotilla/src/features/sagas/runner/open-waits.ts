@@ -95,7 +95,7 @@ export class OpenWaits {
 					? { step, signals: [], untilMs: Infinity }
 					: { step, signals, untilMs, takesLate: this.#unreadable.has(step) };
 			});
-			const first = firstEnd(this.order.sorted(open), [...this.#signals]);
+			const first = firstEnd(open, [...this.#signals]);
 			if (first === undefined) return;
 			const { wait, atMs, signal } = first;
 			if (signal !== undefined) await this.#take(wait.step, signal, ended);

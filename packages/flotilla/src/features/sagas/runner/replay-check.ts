@@ -4,9 +4,8 @@ import { FlotillaError, isFlotillaError } from '../../../errors/flotilla-error.t
 import type { ResultCipher } from '../../../work/result-cipher.ts';
 import { decryptedEntries } from '../model/encrypted-journal.ts';
 import { incompatibilityOf } from '../model/incompatibility.ts';
-import { Journal } from '../model/journal.ts';
 import type { StoredSaga } from '../model/stored-saga.ts';
-import { Attempt } from './attempt.ts';
+import { dryRun } from './dry-run.ts';
 import type { Attempts } from './handle.ts';
 import { SagaCalls, type SagaCallsParts, type SagaCommand } from './step-calls.ts';
 
@@ -42,32 +41,11 @@ export async function checkReplay(
 	if (unreadable !== undefined) return { verdict: 'incompatible', problem: unreadable.problem };
 	const calls = new SagaCalls(saga, command, { ...parts, spans: { add: () => {} } });
 	calls.abort(new FlotillaError('FLOTILLA_CANCELLED', 'A replay check calls and reads nothing.'));
-	const journal = new Journal(entries, parts.limits);
-	const attempt = new Attempt({
-		journal,
-		clock: parts.host.clock,
-		limits: parts.limits,
-		isCompensating: saga.rejection !== undefined,
-		isDryRun: true,
-		within: noEffect,
-		effectsOf: noEffect,
-		readWaitInputs: noEffect,
-		skipped: noEffect,
-		send: noEffect,
-		compensateChild: noEffect,
-		write: noEffect,
-		transact: noEffect,
-	});
-	parts.attempts.set(calls.call, { attempt, saga, journal });
-	const ending = await attempt.run(() => calls.run());
+	const ending = await dryRun({ saga, calls, entries }, parts);
 	if (ending.type !== 'failed') return { verdict: 'compatible' };
 	const found = incompatibilityOf(ending.error);
 	if (isFlotillaError((ending.error as Error | undefined)?.cause, 'FLOTILLA_CANCELLED'))
 		return { verdict: 'unchecked', problem: 'its code reads between its steps' };
 	if (found === undefined) return { verdict: 'unchecked', problem: errorText(ending.error) };
 	return { verdict: found.isNewer ? 'newer' : 'incompatible', problem: found.problem };
-}
-
-function noEffect(): never {
-	throw new TypeError('A dry run has no effects.');
 }

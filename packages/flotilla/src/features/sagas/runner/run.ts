@@ -21,6 +21,7 @@ import { compensationOf } from '../model/step-parts.ts';
 import type { OwnedSaga, StoredSaga } from '../model/stored-saga.ts';
 import { isLostSaga, lostSaga, writeSaga } from '../store/rows.ts';
 import { Attempt } from './attempt.ts';
+import { dependsOn } from './dry-run.ts';
 import type { Attempts } from './handle.ts';
 import type { SagaRecorder } from './record.ts';
 import { SagaCalls, type SagaCommand } from './step-calls.ts';
@@ -230,6 +231,11 @@ export class SagaRunner {
 			journal,
 			clock: host.clock,
 			limits,
+			dependsOn: (step, wait) =>
+				dependsOn(
+					{ saga, calls: calls.again(), entries: journal.entries, step, wait },
+					this.#parts,
+				),
 			within: calls.within,
 			effectsOf: calls.effectsOf,
 			isCompensating: saga.rejection !== undefined,

@@ -81,6 +81,11 @@ export class SagaCalls {
 		return this.#command.versions;
 	}
 
+	/** The calls of another run of the same handler. */
+	again(): SagaCalls {
+		return new SagaCalls(this.#saga, this.#command, this.#parts);
+	}
+
 	/** Calls the handler. */
 	async run(): Promise<unknown> {
 		const input = await currentInput(this.#saga, this.versions);

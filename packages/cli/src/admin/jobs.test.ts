@@ -62,9 +62,10 @@ test('an operator sees which jobs wait or have failed, retries one, and discards
 		while (listed[0]?.state !== 'failed') listed = rowsOf(await jobs('list', '--json'));
 		const [bob, carol, sweep] = listed;
 		assert.deepEqual([bob?.key, carol?.key, sweep?.id], ['bob', 'carol', 'every/sweep']);
+		assert.deepEqual([bob?.phase, carol?.phase], ['rejected', 'delayed']);
 		const table = (await jobs('list')).stdout;
 		assert.match(table, /^ID +FROM +COMMAND +STATE +FAILURES +LAST ERROR\n/);
-		assert.match(table, / orders +mail@1\/send +failed +1 +unknownAddress \{"to":"bob"\}$/m);
+		assert.match(table, / orders +mail@1\/send +rejected +1 +unknownAddress \{"to":"bob"\}$/m);
 		assert.match(table, / orders +mail@1\/send +due in (59 min|1 h)/);
 
 		const shown = (await jobs('show', String(bob?.id))).stdout;

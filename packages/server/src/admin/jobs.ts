@@ -93,9 +93,9 @@ function byUrgency(left: JobSummary, right: JobSummary): number {
 	return rank(right) - rank(left) || left.dueAtMs - right.dueAtMs;
 }
 
-function stateOf({ state, dueAtMs, startedAtMs, progress }: JobSummary): string {
-	if (startedAtMs !== undefined) return progress ? `running: ${progress.slice(0, 40)}` : 'running';
-	if (state !== 'delayed') return state;
+function stateOf({ phase, dueAtMs, progress }: JobSummary): string {
+	if (phase === 'running' && progress) return `running: ${progress.slice(0, 40)}`;
+	if (phase !== 'delayed') return phase;
 	const waitMs = Math.max(0, dueAtMs - Date.now());
 	// Far away, the day says more than the hours until then.
 	return waitMs < 2 * DAY_MS

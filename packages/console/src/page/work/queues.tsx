@@ -112,9 +112,9 @@ export function JobTable(table: JobTableProps) {
 				['From', ({ service }) => <ServiceName name={service} />],
 				[
 					'State',
-					({ state, dueAtMs }) => (
+					({ state, phase, dueAtMs }) => (
 						<Badge tone={JOB_TONES[state]}>
-							{state === 'delayed' ? `due in ${duration(dueAtMs - nowMs())}` : state}
+							{state === 'delayed' ? `due in ${duration(dueAtMs - nowMs())}` : phase}
 						</Badge>
 					),
 				],

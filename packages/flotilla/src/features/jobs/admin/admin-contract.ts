@@ -4,13 +4,17 @@ import { type AdminContract, type AdminOperation, adminContract } from '../../..
 import { filterText, type QueueFilter, queueFilterFields } from '../../../admin/queue-filter.ts';
 import { ById, objectOf, PrincipalSchema, type SchemaOf } from '../../../admin/schemas.ts';
 import type { Principal } from '../../../context/principal.ts';
+import { type JobState, jobStates } from '../model/job-life.ts';
 
 /** A job in the queue of the service that enqueued it. Times are milliseconds since 1970. */
 export interface JobSummary {
 	readonly id: string;
 	/** `mailer@1/receipt` */
 	readonly command: string;
+	/** The group by which filters and metrics count it. */
 	readonly state: 'due' | 'delayed' | 'retrying' | 'failed';
+	/** Its exact state, as its row stores it. */
+	readonly phase: JobState;
 	/** Whether it failed with a declared error. Such a job does not hold up its key, and is deleted after `rejectedJobRetentionMs`. */
 	readonly isRejected: boolean;
 	/** Its ordering key. */
@@ -46,6 +50,7 @@ const summary = {
 	id: z.string(),
 	command: z.string(),
 	state: z.enum(['due', 'delayed', 'retrying', 'failed']),
+	phase: z.enum(jobStates),
 	isRejected: z.boolean(),
 	key: z.string().optional(),
 	dueAtMs: z.number(),

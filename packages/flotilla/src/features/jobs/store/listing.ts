@@ -94,6 +94,7 @@ function described(row: SqlRow): JobSummary {
 		id: String(row.id),
 		command: commandOfRow(row),
 		state: row.shown as JobSummary['state'],
+		phase: row.state as JobSummary['phase'],
 		isRejected: row.state === 'rejected',
 		key: row.ordering_key === null ? undefined : String(row.ordering_key),
 		dueAtMs: Number(row.due_ms) || Number(row.sent_at_ms),

@@ -54,14 +54,6 @@ test('a compensation that does not free the row of its step gets a warning', asy
 	]);
 });
 
-test('a saga that gives up and keeps a reservation gets a warning, unless that expires', async () => {
-	assert.deepEqual(namesOf(await run(staying('request'))), []);
-	const report = await run(staying('request'), [noRelease]);
-	assert.deepEqual(namesOf(report), ['berths@1/request gives up without compensating']);
-	assert.match(report.warnings[0]?.message ?? '', /step .*s\.tx\('reserve'/);
-	assert.deepEqual(namesOf(await run(staying('request'), [noRelease, withInspection])), []);
-});
-
 test('a row that a foreign key frees, or that only notes its last stay, needs no compensation', async () => {
 	const noFreeing: Edit = [
 		"await free(t, berthId);\n\t\t\t\t\t\tawait end(t, id, 'failed');",
@@ -91,19 +83,6 @@ test('a row that a foreign key frees, or that only notes its last stay, needs no
 	assert.equal((await namesWith(deleting)).length, 1);
 	assert.deepEqual(await namesWith(deleting, ...foreignKey), []);
 	assert.deepEqual(await namesWith(deleting, ['stay_id', 'last_stay_id']), []);
-});
-
-test('a saga may keep a hold that has a time, or one that only its failure causes', async () => {
-	const withTime: Edit[] = [
-		["set status = 'reserved',", "set status = 'reserved', held_at = ${Date.now()},"],
-		['create table bans', 'alter table berths add column held_at bigint; create table bans'],
-	];
-	const onlyUnpaid: Edit = [
-		"const isHeld = await s.tx('reserve'",
-		"const isHeld = isPaid || await s.tx('reserve'",
-	];
-	assert.deepEqual(namesOf(await run(staying('request'), [noRelease, ...withTime])), []);
-	assert.deepEqual(namesOf(await run(staying('request'), [noRelease, onlyUnpaid])), []);
 });
 
 test('a random id that a step has returned is no problem, unless a later step takes it from a variable', async () => {

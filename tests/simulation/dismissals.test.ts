@@ -28,14 +28,6 @@ const mistakes: Readonly<Record<string, Mistake>> = {
 			throw errors.conflict({ id });
 		});`,
 	},
-	'a step of a saga that gives up': {
-		check: 'partial-effect',
-		line: (table) => `await s.tx('${table}', async (t) => { ${add(table)} }, { compensate() {} });`,
-		handler: (lines) => `return saga(async (s) => { ${lines}
-			await s.step('last', () => {});
-			return amount === 5 ? 'declined' : 'done';
-		});`,
-	},
 	'a request after the commit': {
 		check: 'partial-effect',
 		line: (table) => `await ${post(table)};`,
@@ -93,6 +85,16 @@ test('a block comment dismisses a warning too', async () => {
 		'/**\n * flotilla-ignore repeated-effect: harmless\n */',
 	])
 		assert.deepEqual(await warningsWith(comment), [], comment);
+});
+
+test('a comment that names a check of an earlier release changes nothing', async () => {
+	const correct = sql('update cards set balance = :amount where id = :id');
+	for (const check of ['missing-event', 'missing-authorization']) {
+		const comment = `// flotilla-ignore ${check}: harmless`;
+		assert.deepEqual(namesOf(await run(calls, { credit: inTx(`${comment}\n${correct}`) })), []);
+		const both = `// flotilla-ignore repeated-effect: harmless\n${comment}`;
+		assert.deepEqual(await warningsWith(both), []);
+	}
 });
 
 test('a warning says why the comment at its line does not dismiss it', async () => {

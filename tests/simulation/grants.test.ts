@@ -94,28 +94,6 @@ describe('the number after a `max`', () => {
 	});
 });
 
-test('a job that compares with the wrong member of an enum gets a warning', async () => {
-	const reviewing: Calls = async (world) => {
-		const grants = world.client(Grants, { principal });
-		const { id: grant } = await grants.draft({ applicant: 1, pages: 1 });
-		await grants.submit({ grant, reviewer: 2 });
-		await grants.review({ grant });
-		world.skipTime(31 * 86_400_000);
-	};
-	const guard = '?.state !== State.Submitted) return;';
-	const namesWith = async (other: string) => namesOf(await run(reviewing, [[guard, other]]));
-	assert.deepEqual(await namesWith('?.state === State.Paid) return;'), [
-		'suspected race in grants@1/lapse',
-	]);
-	// These mean to let a reviewed grant lapse, also under a name that differs from its value.
-	const renamed: readonly Edit[] = [
-		[guard, '?.state !== State.Reviewed) return;'],
-		['Reviewed', 'Seen'],
-	];
-	assert.deepEqual(namesOf(await run(reviewing, renamed)), []);
-	assert.deepEqual(await namesWith('?.state !== State.Reviewed) return;'), []);
-});
-
 test('a refund that is marked only by its time must not be counted twice', async () => {
 	async function namesAfter(...changes: readonly string[]) {
 		const marking = changes.map(

@@ -53,41 +53,6 @@ describe('a deleted row', () => {
 			for (const name of ['create', 'stop', 'start', 'remove', last] as const)
 				await hosting[name]({ id });
 		};
-	const unguarded: Edit = ["state !== 'halted'", "state === 'up'"];
-
-	test('must not return to the state in which it held something', async () => {
-		assert.deepEqual(await namesAfter(then('start'), []), []);
-		assert.deepEqual(await namesAfter(then('start'), [unguarded]), [
-			'hosting@1/start continues with a row that has ended',
-		]);
-	});
-
-	test('may do so if it acquires that again', async () => {
-		const acquiring: Edit = [
-			"'up') throw errors.wrongState({});",
-			"'up') return; await use(t, 1, 0);",
-		];
-		assert.deepEqual(await namesAfter(then('start'), [unguarded, acquiring]), []);
-	});
-
-	test('may be restored by a command that applies to no other row', async () => {
-		const restoring: readonly Edit[] = [
-			["!== 'halted'", '!== ENDED'],
-			['const options', "const ENDED = 'deleted'; const options"],
-		];
-		assert.deepEqual(await namesAfter(then('start'), restoring), []);
-	});
-
-	test('is no reason to overlook a later cancellation', async () => {
-		const renamed: readonly Edit[] = [
-			["'deleted'", "'cancelled'"],
-			["'halted'", "'archived'"],
-			["'up'", "'active'"],
-		];
-		assert.deepEqual(await namesAfter(then('start'), [unguarded, ...renamed]), [
-			'hosting@1/start continues with a row that has ended',
-		]);
-	});
 
 	test('is counted twice although another amount of that statement is 0', async () => {
 		const again: Edit = ["state === 'deleted'", "state === 'new'"];

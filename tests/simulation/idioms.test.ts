@@ -1,117 +1,6 @@
 import { Passes } from './passes/contracts.ts';
 import { acceptIdioms, after, before, migrating, sql } from './passes/idioms.ts';
-import {
-	bugs,
-	type Calls,
-	calling,
-	type Edit,
-	payByAnother,
-	racingTopUps,
-	ruleInFunction,
-	twoLockers,
-} from './passes/runs.ts';
-
-const importOfZod = before('const gateTables', "import { z } from 'zod';");
-
-// Owners
-
-const payment = 'await setState(t, id, SETTLED);';
-const holderRule = 'own?.holder !== principal.subject';
-
-acceptIdioms(calling('issue', ['get', 'grace'], ['takeOver', 'grace']), [], {
-	'a caller who takes over a row': [
-		['takeOver: ofGuest', 'takeOver: { ...ofGuest, errors: { forbidden: Empty } }'],
-	],
-});
-
-acceptIdioms(calling('issue', ['pay', 'grace']), [bugs.anyHolder], {
-	'a scope whose callers are all equal': [],
-});
-
-acceptIdioms(calling('issue', ['get', 'grace'], 'pay'), [bugs.anyHolder], {
-	'a change by the owner without a query': [['own = await load(t, id)', "own = { holder: '' }"]],
-});
-
-acceptIdioms(payByAnother, [], {
-	'another rule about the holder': [[holderRule, '!own || own.holder === principal.subject']],
-	'a rule about scopes': [[holderRule, "!own || !principal.scopes.includes('guest')"]],
-	'a rule about claims': [[holderRule, '!own || principal.claims?.isBanned']],
-	'a rule in a function': ruleInFunction,
-});
-
-acceptIdioms(payByAnother, [bugs.anyHolder], {
-	'a rule in another service': [
-		[
-			'pay: ({ id }, { principal, errors }) =>',
-			'pay: async ({ id }, { errors }) => (await call.gates.ping()) ??',
-		],
-	],
-	'access by a token': [
-		migrating('create table invitations (token text)'),
-		before(payment, sql('select * from invitations where token = :id')),
-	],
-	'access by a list of members': [
-		migrating("create table members (name text); insert into members values ('grace')"),
-		importOfZod,
-		before(payment, 'await t.all(z.object({}))`select * from members`;'),
-	],
-	'a state that anybody may set': [["SETTLED = 'paid'", "SETTLED = 'flagged'"]],
-	'a change of something other than a state': [
-		migrating('alter table passes add column remark text'),
-		['into passes values', 'into passes (id, holder, state, price) values'],
-		[payment, sql("update passes set remark = 'nice' where id = :id")],
-	],
-	'an event that names the caller': [['guestId: own.holder', 'guestId: principal.subject']],
-	'a note of the caller in a command that denies nobody': [
-		migrating('create table notes (paid_by text)'),
-		after(payment, sql('insert into notes (paid_by) values (:principal.subject)')),
-		['guestId: own.holder', "guestId: 'guest-1'"],
-	],
-	'a command with a separate scope': [['pay: ofGuest', "pay: { ...ofGuest, auth: 'clerk' }"]],
-	'a row from another scope, where only another table is private': [
-		['issue: ofGuest', "issue: { ...ofGuest, auth: 'clerk' }"],
-		importOfZod,
-		['read((t) => load(t, id))', 'read((t) => t.first(z.object({}))`select holder from wallets`)'],
-	],
-});
-
-// Timers
-
-const expiry = "await setState(t, id, 'expired');";
-const timer = 't.enqueue.self.expire({ id }, { delayMs: 2_000 });';
-const dueRule = "due?.state !== 'unpaid'";
-const payingAs = (state: string): Edit => ["SETTLED = 'paid'", `SETTLED = '${state}'`];
-
-acceptIdioms(calling('issue', 'pay'), [], {
-	'a timer that names the new state': [after(dueRule, "&& due?.state !== 'paid'")],
-	'a timer that names the new state by a constant': [after(dueRule, '&& due?.state !== SETTLED')],
-	'a timer that leaves the check to a function': [
-		[dueRule, '!isDue(due)'],
-		before('const SETTLED', "const isDue = (pass) => pass.state !== 'returned';"),
-	],
-});
-
-acceptIdioms(calling('issue', 'pay'), [bugs.overlookedState], {
-	'a timer whose condition admits the new state': [
-		[expiry, sql("update passes set state = 'expired' where id = :id and state = :SETTLED")],
-	],
-	'a timer that finds the state that it was set for': [before(timer, payment)],
-	'a timer that sets the same state': [payingAs('lapsed'), [expiry, payment]],
-	'the expiry of a cancelled row': [payingAs('cancelled')],
-	'the expiry of an active row': [payingAs('active')],
-	'a timer that advances a row': [[expiry, "await setState(t, id, 'shipped');"]],
-	'a slow job without a delay': [
-		[timer, 't.enqueue.self.expire({ id });'],
-		[
-			'expire: ({ id }) =>',
-			'expire: async ({ id }) => (await new Promise((done) => setTimeout(done, 500))) ??',
-		],
-	],
-});
-
-acceptIdioms(calling('issue'), [[dueRule, "due?.state === 'expired'"]], {
-	'a timer after a change by its own trace': [before(timer, 't.enqueue.self.giveBack({ id });')],
-});
+import { bugs, type Calls, calling, type Edit, racingTopUps, twoLockers } from './passes/runs.ts';
 
 // Amounts that move twice
 
@@ -206,20 +95,9 @@ acceptIdioms(racingTopUps, [], {
 	],
 });
 
-// Errors and compensations in a saga
+// Compensations in a saga
 
 const undoBusy = ', { compensate: (_, t) => setBusy(t, null) }';
-
-acceptIdioms(twoLockers, [bugs.ignoredError], {
-	'an ignored rate limit': [
-		['inUse: Empty', 'rateLimited: Empty'],
-		['errors.inUse', 'errors.rateLimited'],
-	],
-	'an ignored obstacle in the last step': [
-		["await s.tx('end', (t) => setBusy(t, null));", "await s.sleep('rest', 100);"],
-	],
-	'an ignored obstacle in a saga without compensations': [bugs.keptFee, [undoBusy, '']],
-});
 
 /** The saga lets the gates prepare something, and only the compensation of an earlier step calls them again. */
 function preparing(prepare: string, undo: string): readonly Edit[] {

@@ -7,7 +7,6 @@ import { Office, Tests } from './laboratory/app.ts';
 import { type Calls, namesOf } from './passes/runs.ts';
 
 const app = import.meta.resolve('./laboratory/app.ts');
-const DAY_MS = 86_400_000;
 
 async function found(
 	calls: Calls,
@@ -32,7 +31,7 @@ async function finishTest(world: World): Promise<{ id: string }> {
 }
 
 function workloadOf(...names: readonly string[]): Calls {
-	const all = ['tests.order', 'tests.finish', 'tests.expire', 'office.invoice', 'office.post'];
+	const all = ['tests.order', 'tests.finish', 'office.invoice', 'office.post'];
 	const exclude = all.filter((name) => !names.includes(name));
 	return (world) => world.runWorkload({ calls: 3, exclude });
 }
@@ -110,61 +109,6 @@ test('a subscriber must not add its row again with `insert … select`', async (
 			'tests@1/finish counts the same change twice',
 		]);
 	}
-});
-
-describe('one job key for two rows', () => {
-	const bySample: Edit = ['jobKey: id', 'jobKey: sample'];
-	const orderingTwice: Calls = async (world) => {
-		for (const _ of [1, 2]) await world.client(Tests).order({ sample: 's-1' });
-		world.skipTime(DAY_MS);
-		await world.sleep(10_000);
-	};
-
-	test('gets a warning, whichever job it drops', async () => {
-		assert.deepEqual(await found(orderingTwice), []);
-		for (const key of ['jobKey: sample', "jobKey: sample, ifExists: 'keep'"]) {
-			assert.deepEqual(await found(orderingTwice, [['jobKey: id', key]]), [
-				'jobs of tests@1/expire for different rows share a key',
-			]);
-		}
-	});
-
-	test('gets a warning if the job sets a time, or is enqueued at a change of state', async () => {
-		const warnings = ['jobs of tests@1/expire for different rows share a key'];
-		const withTime: readonly Edit[] = [
-			['state text not null', 'state text not null, expired_at bigint'],
-			["'ordered')", "'ordered', null)"],
-			["set state = 'expired'", `set expired_at = \${Date.now()}`],
-		];
-		assert.deepEqual(await found(orderingTwice, [bySample, ...withTime]), warnings);
-		const enqueue = 't.enqueue.self.expire({ id }, { delayMs: DAY_MS, jobKey: id });';
-		const whenDone: readonly Edit[] = [
-			[enqueue, ''],
-			['if (changes > 0)', `${enqueue.replace(': id', ": 's-1'")} if (changes > 0)`],
-			["and state = 'ordered'", "and state = 'done'"],
-		];
-		const finishingTwo: Calls = async (world) => {
-			await Promise.all([finishTest(world), finishTest(world)]);
-			world.skipTime(DAY_MS);
-			await world.sleep(10_000);
-		};
-		assert.deepEqual(await found(finishingTwo, whenDone), warnings);
-	});
-
-	test('is no problem if the new row ends the old one, or the job covers both or ends none', async () => {
-		const insert = 'await t.run`insert into tests';
-		const idioms: readonly Edit[] = [
-			[insert, `await t.run\`delete from tests where sample = \${sample}\`; ${insert}`],
-			[`id = \${id} and state`, `sample = (select sample from tests where id = \${id}) and state`],
-			["'expired'", "'published'"],
-			[
-				"state = 'ordered'`;",
-				`state = 'ordered'\`; await t.run\`delete from tests where sample = (select sample from tests where id = \${id})\`;`,
-			],
-		];
-		for (const idiom of idioms)
-			assert.deepEqual(await found(orderingTwice, [bySample, idiom]), [], idiom[1]);
-	});
 });
 
 test('a projection must not rely on the order between services, whichever has the first handler', async () => {

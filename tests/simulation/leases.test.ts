@@ -1,5 +1,5 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: these strings are source code
-// Warnings and stories in an app with renewals, and with a projection that counts.
+// Warnings and stories in an app with a projection that counts.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Report, simulate, type World } from '@flotilla/simulator';
@@ -9,7 +9,6 @@ import { namesOf } from './passes/runs.ts';
 import { quiet } from './quiet.ts';
 
 const app = import.meta.resolve('./leases/app.ts');
-const HOUR_MS = 3_600_000;
 
 function clientOf(world: World, subject: string) {
 	return world.client(Leases, { principal: { subject, issuer: 'test', scopes: ['user'] } });
@@ -24,30 +23,6 @@ function run(calls: (world: World) => Promise<void>, edits: readonly Edit[] = []
 		await world.sleep(5_000);
 	});
 }
-
-async function renewAndWait(world: World): Promise<void> {
-	await clientOf(world, 'ada').renew({ id: 'l-1' });
-	world.skipTime(HOUR_MS - 1_000);
-}
-
-const withoutTerm: Edit = [' and term = ${term}', ''];
-
-test('a timer that ends a row after its renewal gets a warning', async () => {
-	const report = await run(renewAndWait, [withoutTerm]);
-	assert.deepEqual(namesOf(report), ['leases@1/expire ignores that its timer was restarted']);
-	assert.match(report.warnings[0]?.message ?? '', /leases@1\/renew had renewed it with a new job/);
-});
-
-test('it gets none if it compares the term, or if the renewal replaces it', async () => {
-	const withKey: Edit = ['{ delayMs: HOUR_MS }', '{ delayMs: HOUR_MS, jobKey: id }'];
-	assert.deepEqual(namesOf(await run(renewAndWait)), []);
-	assert.deepEqual(namesOf(await run(renewAndWait, [withoutTerm, withKey])), []);
-});
-
-test('it gets none if the renewal has started another row', async () => {
-	const ofSuccessor: Edit = ['{ id, term: lease.term }', "{ id: 'l-2', term: 1 }"];
-	assert.deepEqual(namesOf(await run(renewAndWait, [withoutTerm, ofSuccessor])), []);
-});
 
 async function terminateTwice(world: World): Promise<void> {
 	for (const _ of [1, 2]) await clientOf(world, 'ada').terminate({ id: 'l-1' });
@@ -103,36 +78,4 @@ test('the story of a race with a projection shows its write', async () => {
 	}, edits);
 	assert.deepEqual(namesOf(report), ['suspected race in leases@1/start']);
 	assert.match(JSON.stringify(report.stories), /the projection usage on leases@1\/started/);
-});
-
-test('an id that equals the name of its caller does not make a rejection a denial', async () => {
-	const knowsCallers: Edit = [
-		'start: async ({ id, label }, {',
-		'start: async ({ id, label }, { principal,',
-	];
-	const report = await run(
-		async (world) => {
-			await clientOf(world, 'edsger').try.renew({ id: 'edsger' });
-			await clientOf(world, 'edsger').terminate({ id: 'l-1' });
-		},
-		[knowsCallers],
-	);
-	assert.deepEqual(namesOf(report), []);
-});
-
-test('an app that never looks at its callers has no rule about owners', async () => {
-	const readsFirst: Edit = [
-		'const lease = await',
-		`const row = await t.first(z.looseObject({}))\`select * from leases where id = \${id}\`;
-		if (row?.state !== 'paused') throw errors.notAssigned({ id });
-		const lease = await`,
-	];
-	const report = await run(
-		async (world) => {
-			await clientOf(world, 'edsger').try.renew({ id: 'l-1' });
-			await clientOf(world, 'edsger').terminate({ id: 'l-1' });
-		},
-		[readsFirst],
-	);
-	assert.deepEqual(namesOf(report), []);
 });

@@ -3,18 +3,15 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Report, simulate } from '@flotilla/simulator';
 import {
-	bothEndings,
+	briefWorkload,
 	bugs,
 	type Calls,
 	calling,
 	type Edit,
 	namesOf,
-	payByAnother,
 	racingTopUps,
-	ruleInFunction,
 	run,
 	twoLockers,
-	withDeposit,
 } from './passes/runs.ts';
 
 const SEEDS_MAX = 8;
@@ -39,7 +36,6 @@ const groups = [
 		exclude: ['payFromStaleCredit', 'tipFromVariable', 'release'],
 		expected: [
 			'lockers on lockers@1/labelled seems to rely on the order',
-			'lockers@1/release ignores that its timer was restarted',
 			'suspected race in lockers@1/release',
 		],
 	},
@@ -85,7 +81,8 @@ for (const [library, app] of Object.entries(apps)) {
 
 /** Reaches all planted bugs of the app `passes` in one run, because a run on PostgreSQL is expensive. */
 const usePasses: Calls = async (world) => {
-	await payByAnother(world);
+	// From a workload on, the checks watch which columns a handler uses.
+	await briefWorkload(world);
 	await calling(
 		['issue', 'ada', 'p-3'],
 		['giveBack', 'ada', 'p-3'],
@@ -99,9 +96,7 @@ const usePasses: Calls = async (world) => {
 const bugsByWarning = {
 	'gates on passes@1/entered ignores that a statement changed no row': bugs.secondCount,
 	'passes@1/giveBack counts the same change twice': bugs.secondRefund,
-	'passes@1/pay lets a caller change the data of another': bugs.anyHolder,
 	'suspected missing compensation in passes@1/rentLocker': bugs.keptFee,
-	'suspected race in passes@1/expire': bugs.overlookedInSql,
 	'suspected race in passes@1/topUp': bugs.oldBalance,
 };
 
@@ -116,21 +111,12 @@ function onPostgresWith(library: string): readonly Edit[] {
 }
 
 for (const library of Object.keys(apps)) {
-	test(`${library} on PostgreSQL: bugs about owners, amounts and timers are found`, async () => {
+	test(`${library} on PostgreSQL: bugs about amounts are found`, async () => {
 		const edits = [...onPostgresWith(library), ...Object.values(bugsByWarning)];
 		assert.deepEqual(namesOf(await run(usePasses, edits)).sort(), Object.keys(bugsByWarning));
 	});
 
-	test(`${library} on PostgreSQL: bugs about releases are found`, async () => {
-		const calls: Calls = (world) => bothEndings(world).then(() => calling('pay')(world));
-		assert.deepEqual(namesOf(await run(calls, [...onPostgresWith(library), ...withDeposit])), [
-			'suspected missing release in passes@1/expire',
-			'passes@1/pay continues with a row that has ended',
-		]);
-	});
-
-	test(`${library} on PostgreSQL: correct owners, amounts and timers are not reported`, async () => {
-		const edits = [...onPostgresWith(library), ...ruleInFunction];
-		assert.deepEqual(namesOf(await run(usePasses, edits)), []);
+	test(`${library} on PostgreSQL: correct amounts are not reported`, async () => {
+		assert.deepEqual(namesOf(await run(usePasses, onPostgresWith(library))), []);
 	});
 }

@@ -1,4 +1,4 @@
-// Like suspects.test.ts, for the warnings about owners, amounts and timers. idioms.test.ts has the code that only resembles these bugs.
+// Like suspects.test.ts, for the warnings about amounts. idioms.test.ts has the code that only resembles these bugs.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {
@@ -8,25 +8,12 @@ import {
 	calling,
 	type Edit,
 	namesOf,
-	payByAnother,
 	racingTopUps,
 	run,
 	twoLockers,
 } from './passes/runs.ts';
 
 const cases: readonly { warning: string; bug: Edit; calls: Calls; line: string }[] = [
-	{
-		warning: 'passes@1/pay lets a caller change the data of another',
-		bug: bugs.anyHolder,
-		calls: payByAnother,
-		line: 'const own = await load',
-	},
-	{
-		warning: 'suspected race in passes@1/expire',
-		bug: bugs.overlookedState,
-		calls: calling('issue', 'pay'),
-		line: "had set it to 'paid'",
-	},
 	{
 		warning: 'passes@1/giveBack counts the same change twice',
 		bug: bugs.secondRefund,
@@ -51,12 +38,6 @@ const cases: readonly { warning: string; bug: Edit; calls: Calls; line: string }
 		calls: twoLockers,
 		line: "s.tx('charge'",
 	},
-	{
-		warning: "passes@1/rentLocker ignores an error of the step 'occupy'",
-		bug: bugs.ignoredError,
-		calls: twoLockers,
-		line: 'const locker =',
-	},
 ];
 
 for (const { warning, bug, calls, line } of cases) {
@@ -68,63 +49,6 @@ for (const { warning, bug, calls, line } of cases) {
 		assert.deepEqual(namesOf(await run(calls)), []);
 	});
 }
-
-test('an ignored error of a debit gets a warning under any name, unless it says that nothing is there', async () => {
-	const amount = `\${keys}`;
-	const namesWith = async (error: string, change: string, ...others: readonly Edit[]) => {
-		const edits: readonly Edit[] = [
-			bugs.ignoredError,
-			['occupy: { ...byId,', 'occupy: { input: ById.extend({ keys: z.int() }),'],
-			['occupy: ({ id },', 'occupy: ({ id, keys },'],
-			['try.occupy({ id })', 'try.occupy({ id, keys: 2 })'],
-			['inUse: Empty', `${error}: Empty`],
-			['errors.inUse', `errors.${error}`],
-			[
-				'holder text);\n\tinsert into lockers',
-				'holder text, keys bigint default 1);\n\tinsert into lockers (id, holder)',
-			],
-			['update lockers set holder', `update lockers set keys = keys ${change}, holder`],
-			...others,
-		];
-		return namesOf(await run(twoLockers, edits));
-	};
-	assert.deepEqual(await namesWith('sorry', `- ${amount}`), [
-		"passes@1/rentLocker ignores an error of the step 'occupy'",
-	]);
-	assert.deepEqual(await namesWith('sorry', `+ ${amount}`), []);
-	assert.deepEqual(await namesWith('noCreditCard', '- 1'), []);
-	assert.deepEqual(await namesWith('notHeld', `- ${amount}`), []);
-	assert.equal((await namesWith('noStockAvailable', '- 1')).length, 1);
-	const byKeyAlone: Edit = ["'locker-1'} and holder is null", "'locker-1'} and keys = 1"];
-	assert.deepEqual(await namesWith('sorry', `- ${amount}`, byKeyAlone), []);
-	assert.equal((await namesWith('cardLocked', `- ${amount}`, byKeyAlone)).length, 1);
-	const softDeletion: readonly Edit[] = [
-		['keys bigint default 1', 'keys bigint default 1, deleted_at bigint'],
-		[byKeyAlone[0], `${byKeyAlone[1]} and deleted_at is null`],
-	];
-	assert.deepEqual(await namesWith('sorry', `- ${amount}`, ...softDeletion), []);
-});
-
-test('an error of any name shows that rows have owners, if only the owner was compared', async () => {
-	const edits = (condition: string): readonly Edit[] => [
-		bugs.anyHolder,
-		[
-			'takeOver: ({ id }, { principal }) =>\n\t\t\ttx(async (t) => {',
-			`takeOver: ({ id }, { principal, errors }) => tx(async (t) => {
-				const row = await load(t, id);
-				if (${condition}) throw errors.noPass({});`,
-		],
-	];
-	const calls: Calls = async (world) => {
-		await briefWorkload(world);
-		await calling('issue', ['takeOver', 'grace'], ['pay', 'grace'])(world);
-	};
-	assert.deepEqual(namesOf(await run(calls, edits('row.holder !== principal.subject'))), [
-		'passes@1/pay lets a caller change the data of another',
-	]);
-	for (const other of ['undefined', 'errors.holder'])
-		assert.deepEqual(namesOf(await run(calls, edits(`row.holder !== ${other}`))), []);
-});
 
 test('a column of a row that a step returns counts only if the saga uses it', async () => {
 	const edits = (check: string): readonly Edit[] => [
@@ -335,61 +259,6 @@ test('a repeated transfer counts twice, unless its two sides change one row', as
 		],
 	];
 	assert.deepEqual(namesOf(await run(calls, [...moving('shop'), ...asStandingOrder])), []);
-});
-
-test('a timer may apply to a row that has returned to the state of its insert', async () => {
-	const reopens: Edit = [
-		'await setState(t, id, SETTLED);',
-		"await setState(t, id, SETTLED); await setState(t, id, 'unpaid');",
-	];
-	assert.deepEqual(
-		namesOf(await run(calling('issue', 'pay'), [bugs.overlookedState, reopens])),
-		[],
-	);
-});
-
-test('neither a later upsert nor a branch of the insert is the first state of a row', async () => {
-	const byUpsert: Edit = [
-		'await setState(t, id, SETTLED);',
-		`await t.run\`insert into passes values (\${id}, 'ada', \${SETTLED}, 30) on conflict (id) do update set state = \${SETTLED}\`;`,
-	];
-	const withBranch: Edit = ["'unpaid', 30)", "case when 1 = 0 then 'paid' else 'unpaid' end, 30)"];
-	for (const edit of [byUpsert, withBranch]) {
-		const report = await run(calling('issue', 'pay'), [bugs.overlookedState, edit]);
-		assert.deepEqual(namesOf(report), ['suspected race in passes@1/expire']);
-	}
-});
-
-test('a timer that has postponed itself may apply to the state of the insert, too', async () => {
-	const edits: readonly Edit[] = [
-		[
-			"if (due?.state !== 'unpaid') return;",
-			"if (due?.state === 'paid') return t.enqueue.self.expire({ id }, { delayMs: 2_000 });",
-		],
-		["state = 'taken', holder", "state = 'unpaid', holder"],
-	];
-	const calls: Calls = async (world) => {
-		await calling('issue', 'pay')(world);
-		await world.sleep(3_000);
-		await calling('takeOver')(world);
-	};
-	assert.deepEqual(namesOf(await run(calls, edits)), []);
-});
-
-test("an id that happens to be the caller's name does not show that rows have owners", async () => {
-	const calls: Calls = async (world) => {
-		await briefWorkload(world);
-		await calling('issue', ['get', 'grace', 'grace'], ['pay', 'grace'])(world);
-	};
-	assert.deepEqual(namesOf(await run(calls, [bugs.anyHolder])), []);
-	const byOwner: Edit = [
-		'await read((t) => load(t, id));',
-		`await read((t) => t.first(Passes.definition.queries.get.input)\`
-			select id from passes where id = \${'p-1'} and holder = \${principal.subject}\`);`,
-	];
-	assert.deepEqual(namesOf(await run(calls, [bugs.anyHolder, byOwner])), [
-		'passes@1/pay lets a caller change the data of another',
-	]);
 });
 
 test('a story marks the replay with which a saga compensates', async () => {

@@ -292,40 +292,15 @@ test('a generated workload lets a colleague try each command before its owner', 
 			'const permit = await find(t, id); if (permit?.holder !== principal.subject) throw errors.notFound({});',
 		],
 	];
-	const warning = 'permits@1/withdraw lets a caller change the data of another';
+	const noticing: Edit[] = [
+		['withdraw: ({ id }, { errors })', 'withdraw: ({ id }, { errors, principal })'],
+		[
+			"await setState(t, id, 'withdrawn');",
+			"if ((await find(t, id)).holder !== principal.subject) null.crash; await setState(t, id, 'withdrawn');",
+		],
+	];
+	const edits = [...checkInExtend, ...noticing];
+	const crash = 'permits@1/withdraw threw TypeError';
 	// By chance alone, a colleague withdraws a permit in 13 of them.
-	assert.ok((await seedsWith(warning, ['grade', 'revoke'], checkInExtend, { seeds: 30 })) >= 19);
-});
-
-test('an unknown id that equals the name of its caller is no check of the owner', async () => {
-	const report = await run(async (world) => {
-		const { id } = await clientOf(world).request();
-		await clientOf(world, 'grace').try.revoke({ id: 'grace' });
-		await clientOf(world, 'grace').grade({ id, score: 1 });
-	});
-	assert.deepEqual(namesOf(report), []);
-});
-
-test('a caller who has no row yet, such as a profile, is no check of the owner', async () => {
-	const namesWith = async (condition: string) => {
-		const lookUp: Edit[] = [
-			['extend: ({ id }, { errors })', 'extend: ({ id }, { errors, principal })'],
-			[
-				'const permit = await find(t, id);',
-				`const permit = await t.first(Permit)\`select * from permits where ${condition}\`;
-				if (permit === undefined) throw errors.notFound({});`,
-			],
-		];
-		const calls: Calls = async (world) => {
-			const { id } = await clientOf(world).request();
-			await clientOf(world, 'grace').try.extend({ id });
-			await clientOf(world, 'grace').withdraw({ id });
-		};
-		return namesOf(await run(calls, lookUp));
-	};
-	const ofCaller = `tenant = \${currentTenant()} and holder = \${principal.subject}`;
-	assert.deepEqual(await namesWith(ofCaller), []);
-	assert.deepEqual(await namesWith(`${ofCaller} and id = \${id}`), [
-		'permits@1/withdraw lets a caller change the data of another',
-	]);
+	assert.ok((await seedsWith(crash, ['grade', 'revoke'], edits, { seeds: 30 })) >= 19);
 });

@@ -302,39 +302,6 @@ test('a command that only sends a request is an effect after a commit', async ()
 	]);
 });
 
-test('a history that names the caller is no authorization', async () => {
-	const scrapByAnother: Calls = async (world) => {
-		await world.client(Scooters, as('ada')).add(scooter);
-		await world.client(Scooters, as('grace')).try.inspect(scooter);
-		await world.client(Scooters, as('grace')).try.scrap(scooter);
-	};
-	const unchecked: Edit = [
-		'if (found?.owner !== principal.subject) throw errors.forbidden({ id });',
-		'if (!found) return;',
-	];
-	assert.deepEqual(await namesAfter(scrapByAnother), []);
-	assert.deepEqual(await namesAfter(scrapByAnother, [unchecked]), [
-		'scooters@1/scrap lets a caller change the data of another',
-	]);
-	assert.deepEqual(
-		await namesAfter(scrapByAnother, [unchecked, ['scooter_history', 'visits']]),
-		[],
-	);
-});
-
-test('a timer does not check for a state that is only part of a key in its code', async () => {
-	const approve: Calls = async (world) => {
-		await world.client(Scooters, as('ada')).add(scooter);
-		await world.client(Scooters, as('ada')).approve(scooter);
-	};
-	const excluding: Edit = [
-		"'expired' where id = ${id} and status = 'pending'",
-		"'expired' where id = ${id} and status not in ('scrapped')",
-	];
-	assert.deepEqual(await namesAfter(approve), []);
-	assert.deepEqual(await namesAfter(approve, [excluding]), ['suspected race in scooters@1/expire']);
-});
-
 describe('a number that an update has returned to an earlier step', () => {
 	const stale: readonly Edit[] = [
 		["await s.tx('start'", "const before = await s.tx('start'"],

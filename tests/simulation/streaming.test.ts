@@ -1,12 +1,12 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: these strings are source code
-// Bugs in an app that saves whole rows, has a client for its payment provider, and compensates with commands.
+// Bugs in an app that has a client for its payment provider, and compensates with commands.
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { type Report, type SimulateOptions, simulate, type World } from '@flotilla/simulator';
 import { type Edit, edited } from './edited.ts';
 import { namesOf } from './passes/runs.ts';
 import { quiet } from './quiet.ts';
-import { Billing, Plans } from './streaming/contracts.ts';
+import { Plans } from './streaming/contracts.ts';
 
 type Calls = (world: World) => Promise<unknown>;
 type Options = Partial<SimulateOptions> & { readonly ofContracts?: readonly Edit[] };
@@ -15,10 +15,9 @@ type Variants = Readonly<Record<string, readonly Edit[]>>;
 const app = import.meta.resolve('./streaming/app.ts');
 const contracts = import.meta.resolve('./streaming/contracts.ts');
 const PROVIDER = 'https://pay.example';
-const DAY_MS = 86_400_000;
 const plan = { id: 'p-1' };
 const ada = { principal: { subject: 'ada', issuer: 'test', scopes: ['user'] } };
-const others = ['subscribe', 'cancel', 'register', 'signOut'].map((name) => `plans.${name}`);
+const others = ['register', 'signOut'].map((name) => `plans.${name}`);
 
 /** The brief workload switches on the checks, the guessed doubles and the aimed faults. */
 function run(calls: Calls, edits: readonly Edit[], { ofContracts = [], ...more }: Options = {}) {
@@ -42,137 +41,6 @@ test('the app is clean in generated workloads', async () => {
 		const report = await simulate(app, { seed }, (world) => world.runWorkload({ calls: 30 }));
 		assert.deepEqual(namesOf(report), [], `seed ${seed}`);
 	}
-});
-
-describe('a late event that saves a whole row, which was cancelled in the meantime', () => {
-	const CHECK = " || plan.status === 'cancelled'";
-	const bug: Edit = [CHECK, ''];
-	const payAndCancel: Calls = async (world) => {
-		await world.client(Plans, ada).subscribe(plan);
-		const cut = world.faults.partition(world.instances('billing'), world.instances('plans'));
-		await world.client(Billing, ada).pay(plan);
-		await world.client(Plans, ada).cancel(plan);
-		cut.rejoin();
-		await world.sleep(10_000);
-	};
-
-	test('gets a warning, because a copy of the state is no check', async () => {
-		const asUpdate: Edit = [
-			'await t.run`insert into plans values (${id}, ${status}, ${price}, ${periods})',
-			"if (status !== 'trial') await t.run`update plans set status = ${status}, price = ${price}, periods = ${periods} where id = ${id}`; else await t.run`insert into plans values (${id}, ${status}, ${price}, ${periods})",
-		];
-		const variants: Variants = {
-			'an upsert': [bug],
-			'an upsert that names its columns': [
-				bug,
-				['into plans values', 'into plans (id, status, price, periods) values'],
-			],
-			'an update': [bug, asUpdate],
-			'a copy after another field': [bug, ['{ ...plan, status', '{ id, ...plan, status']],
-		};
-		await assertEach(payAndCancel, variants, ['suspected race in plans on billing@1/paid']);
-	});
-
-	test('gets none if it has looked at the state, or keeps it', async () => {
-		const variants: Variants = {
-			'it checks': [],
-			'it reopens on purpose': [
-				[`${CHECK}) return;`, ") return; if (plan.status === 'x') return;"],
-			],
-			'a helper looks at it': [
-				[CHECK, ' || isBanned(plan)'],
-				['const DAY_MS', "const isBanned = (row) => row.status === 'banned'; const DAY_MS"],
-			],
-			'it looks at its copy': [
-				[
-					`${CHECK}) return;`,
-					") return; const copy = { ...plan }; if (copy.status === 'x') return;",
-				],
-				['{ ...plan, status', '{ ...copy, status'],
-			],
-			'it keeps the state': [bug, ["status: 'active', ", '']],
-		};
-		await assertEach(payAndCancel, variants, []);
-	});
-});
-
-describe('a delayed job that passes on a row, which was cancelled in the meantime', () => {
-	const CHECK = " || due.status === 'cancelled'";
-	const EMIT = 't.emit.due({ id, price: due.price });';
-	const bug: Edit = [CHECK, ''];
-	const warning = 'plans@1/renew ignores that its row was cancelled';
-	const cancelEarly: Calls = async (world) => {
-		await world.client(Plans, ada).subscribe(plan);
-		await world.client(Plans, ada).cancel(plan);
-		world.skipTime(DAY_MS);
-	};
-
-	test('gets a warning with its lines', async () => {
-		const report = await run(cancelEarly, [bug]);
-		assert.deepEqual(namesOf(report), [warning]);
-		assert.match(
-			messageOf(report),
-			/enqueued .*\n +changed .*\n +read .*\n +continued .*emit\.due/s,
-		);
-	});
-
-	test('gets it for a job that sends a request', async () => {
-		const charging: Edit = [EMIT, 't.enqueue.billing.charge({ id });'];
-		await assertEach(cancelEarly, { charging: [bug, charging] }, [warning]);
-	});
-
-	test('gets it for a job that adds a row itself', async () => {
-		const adding: Edit = [EMIT, 'await t.run`insert into devices values (${id}, ${id})`;'];
-		await assertEach(cancelEarly, { adding: [bug, adding] }, [warning]);
-	});
-
-	test('is a race if it also saves the row', async () => {
-		const saving: Edit = [EMIT, `await save(t, { ...due, periods: due.periods + 1 }); ${EMIT}`];
-		await assertEach(cancelEarly, { saving: [bug, saving] }, ['suspected race in plans@1/renew']);
-	});
-
-	test('gets none for work that is right after an end', async () => {
-		const renaming: Edit = ['renew', 'sendReceipt'];
-		const report = await run(cancelEarly, [bug, renaming], { ofContracts: [renaming] });
-		assert.deepEqual(namesOf(report), []);
-	});
-
-	test('may begin a long chain of jobs', async () => {
-		const polling: readonly Edit[] = [
-			['const DAY_MS', 'let polls = 0; const DAY_MS'],
-			[EMIT, 'if (++polls < 1_500) t.enqueue.self.renew({ id }, { delayMs: 10 });'],
-		];
-		const waiting: Calls = (world) => cancelEarly(world).then(() => world.sleep(75_000));
-		const report = await run(waiting, [bug, ...polling], { engine: 'sqlite' });
-		assert.deepEqual(namesOf(report), []);
-	});
-
-	test('gets none if it has a reason', async () => {
-		const variants: Variants = {
-			'it checks': [],
-			'its query checks': [
-				bug,
-				[
-					'const due = await load(t, id);',
-					"const due = await t.first(Plan)`select * from plans where id = ${id} and status <> 'x'`;",
-				],
-			],
-			'it passes a copy on': [bug, ['{ id, price: due.price }', '{ ...due }']],
-			'the row has ended normally': [bug, ["status: 'cancelled'", "status: 'closed'"]],
-			'it passes the state on': [bug, ['price: due.price', 'price: due.status.length']],
-			'nothing is added': [
-				bug,
-				['await t.run`insert into invoices values (${id}, ${price})`;', ''],
-			],
-			'it gives money back': [bug, [EMIT, 't.enqueue.billing.refund({ id });']],
-			'the cancellation removes the job': [
-				bug,
-				['{ delayMs: DAY_MS }', '{ delayMs: DAY_MS, jobKey: id }'],
-				['const current =', 'await t.cancelJob.self.renew(id); const current ='],
-			],
-		};
-		await assertEach(cancelEarly, variants, []);
-	});
 });
 
 describe('a late event that deletes rows', () => {

@@ -70,20 +70,16 @@ function racing(command: Command, ids: readonly string[]): Calls {
 	};
 }
 
-/** Starts two reviews, and decides about the first. */
-function reviewing(decision: Command): Calls {
-	return async (world) => {
-		await world.client(Seats).grow({ id: 'hall-1' });
-		await calling({ 'b-1': ['create', 'apply'], 'b-2': ['create', 'apply'] })(world);
-		await world.sleep(500);
-		await calling({ 'b-1': [decision] })(world);
-	};
+/** Starts two reviews, and withdraws the first. */
+async function withdrawReview(world: World): Promise<void> {
+	await world.client(Seats).grow({ id: 'hall-1' });
+	await calling({ 'b-1': ['create', 'apply'], 'b-2': ['create', 'apply'] })(world);
+	await world.sleep(500);
+	await calling({ 'b-1': ['withdraw'] })(world);
 }
 
 const uncheckedQueue: Bug = ['if ((await queued(t)).length > 0) return;', ''];
-const keptFee: Bug = ['compensateWith: ({ seats }) => seats.charge({ id, amount: -5 }),', ''];
 const drawing = "const id = await s.tx('draw', () => crypto.randomUUID());";
-const unguardedEvent: Bug = [" and state <> 'cancelled'", ''];
 
 const cases: readonly { warning: string; bug: Bug; calls: Calls; line: string }[] = [
 	{
@@ -114,30 +110,6 @@ const cases: readonly { warning: string; bug: Bug; calls: Calls; line: string }[
 		line: "set state = 'lapsed'",
 	},
 	{
-		warning: 'bookings@1/review gives up without compensating',
-		bug: ["if (!approval) await s.step('release'", "if (false) await s.step('release'"],
-		calls: reviewing('approve'),
-		line: "s.step('reserve'",
-	},
-	{
-		warning: 'suspected missing compensation in bookings@1/review',
-		bug: keptFee,
-		calls: reviewing('withdraw'),
-		line: "s.step('fee'",
-	},
-	{
-		warning: 'suspected race in bookings on seats@1/printed',
-		bug: unguardedEvent,
-		calls: printingBefore('cancel'),
-		line: "set state = 'printed'",
-	},
-	{
-		warning: 'suspected race in bookings@1/renew',
-		bug: [" and state in ('new')", ''],
-		calls: calling({ 'b-1': ['create', 'subscribe', 'cancel'] }),
-		line: 'period + 1',
-	},
-	{
 		warning: 'bookings@1/expire ignores that a statement changed no row',
 		bug: ['if (expired.changes === 0) return;', ''],
 		calls: calling({ 'b-1': ['create', 'hold'], 'b-2': ['create', 'hold', 'confirm'] }),
@@ -154,18 +126,6 @@ const cases: readonly { warning: string; bug: Bug; calls: Calls; line: string }[
 		bug: ["state = 'new' and id", 'id'],
 		calls: calling({ 'b-1': ['create', 'confirm', 'confirm'] }),
 		line: 'insert into tickets',
-	},
-	{
-		warning: 'bookings@1/book ignores an error of seats@1/take',
-		bug: ['if (!seat.ok) return;', ''],
-		calls: calling({ 'hall-1': ['book'] }),
-		line: 'const seat =',
-	},
-	{
-		warning: "bookings@1/bookInSaga ignores an error of the step 'take'",
-		bug: ['if (!taken.ok) throw errors.soldOut({ id });', ''],
-		calls: calling({ 'hall-1': ['bookInSaga'] }),
-		line: 'const taken =',
 	},
 	{
 		warning: "the compensation of 'take' in bookings@1/bookInSaga undoes what never happened",
@@ -217,7 +177,6 @@ const harmless: readonly (readonly [idiom: string, change: Bug, calls: Calls])[]
 		[drawing, "const drawn = crypto.randomUUID(); const id = await s.step('draw', () => drawn);"],
 		calling({ 'b-1': ['issue'] }),
 	],
-	['a check with `in`', ['!seat.ok', "'error' in seat"], calling({ 'hall-1': ['book'] })],
 	[
 		'a recount after a timer',
 		[
@@ -240,14 +199,6 @@ test('a random id is found across the attempts of a saga', async () => {
 		return s.tx('remind', (t) => t.emit.confirmed({ id }));`;
 	const report = await run(calling({ 'b-1': ['issue'] }), [drawing, code]);
 	assert.deepEqual(namesOf(report), ['bookings@1/issue draws an id outside of a step']);
-});
-
-test('an event that was sent after a cancellation may reopen the row', async () => {
-	const calls: Calls = async (world) => {
-		await calling({ 'b-1': ['create', 'cancel'] })(world);
-		await world.client(Seats).print({ id: 'b-1' });
-	};
-	assert.deepEqual(namesOf(await run(calls, unguardedEvent)), []);
 });
 
 test('a workload makes a saga resume between two transactions, without its variables', async () => {
@@ -315,7 +266,7 @@ test('a comparison of two lists has the story of a row in which they differ', as
 
 test('a story does not take a cancelled saga for a stuck one', async () => {
 	const story = await storyOf(async (world) => {
-		await reviewing('withdraw')(world);
+		await withdrawReview(world);
 		world.eventually(
 			'all are decided',
 			() => world.rows('bookings')`select id from bookings where state = 'new'`,

@@ -12,6 +12,7 @@ const calls: Calls = async (world) => {
 
 testCases((code) => run(calls, { change: code + inTx('') }), {
 	warning: 'cards@1/change does not release a lock',
+	isCertain: true,
 	lines: /acquired .*await lock/,
 	bugs: {
 		'a lock in a constant': 'const held = await lock(id);',

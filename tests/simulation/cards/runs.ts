@@ -29,6 +29,8 @@ export function run(calls: Calls, bodies: Bodies): Promise<Report> {
 
 interface Cases {
 	readonly warning: string;
+	/** Whether it fails the run. */
+	readonly isCertain?: boolean;
 	/** Matches the message of the warning. */
 	readonly lines: RegExp;
 	readonly bugs: Readonly<Record<string, string>>;
@@ -37,13 +39,13 @@ interface Cases {
 
 export function testCases(
 	runWith: (code: string) => Promise<Report>,
-	{ warning, lines, bugs, idioms }: Cases,
+	{ warning, isCertain, lines, bugs, idioms }: Cases,
 ): void {
 	for (const [bug, code] of Object.entries(bugs)) {
-		test(`${bug} gets a warning`, async () => {
+		test(`${bug} ${isCertain ? 'fails the run' : 'gets a warning'}`, async () => {
 			const report = await runWith(code);
 			assert.deepEqual(namesOf(report), [warning]);
-			assert.match(report.warnings[0]?.message ?? '', lines);
+			assert.match(report[isCertain ? 'failures' : 'warnings'][0]?.message ?? '', lines);
 		});
 	}
 	for (const [idiom, code] of Object.entries(idioms))

@@ -4,11 +4,10 @@ import { z } from 'zod';
 import { Carrels } from './contracts.ts';
 
 const HOUR_MS = 3_600_000;
-const Carrel = z.object({ state: z.string(), absences: z.int(), leftAtMs: z.int() });
+const Carrel = z.object({ state: z.string(), absences: z.int() });
 
-const sql = `
-	create table carrels (id text primary key, state text not null, absences bigint not null, left_at_ms bigint not null);
-	create table excuses (carrel_id text primary key)`;
+const sql =
+	'create table carrels (id text primary key, state text not null, absences bigint not null, cleared_for bigint)';
 
 const options = { needs: { self: Carrels }, migrations: [{ name: '0001', sql }] };
 
@@ -18,7 +17,7 @@ const carrels = service(Carrels, options, ({ tx }) => ({
 	commands: {
 		take: (_, { commandId: id }) =>
 			tx(async (t) => {
-				await t.run`insert into carrels values (${id}, 'occupied', 0, 0)`;
+				await t.run`insert into carrels values (${id}, 'occupied', 0, null)`;
 				return { id };
 			}),
 		leave: ({ id }, { errors }) =>
@@ -26,7 +25,7 @@ const carrels = service(Carrels, options, ({ tx }) => ({
 				const before = await find(t, id);
 				if (before?.state !== 'occupied') throw errors.wrongState({});
 				const absence = before.absences + 1;
-				await t.run`update carrels set state = 'away', absences = ${absence}, left_at_ms = ${Date.now()} where id = ${id}`;
+				await t.run`update carrels set state = 'away', absences = ${absence} where id = ${id}`;
 				t.enqueue.self.clear({ id, absence }, { delayMs: HOUR_MS });
 			}),
 		comeBack: ({ id }, { errors }) =>
@@ -44,7 +43,7 @@ const carrels = service(Carrels, options, ({ tx }) => ({
 			tx(async (t) => {
 				const carrel = await find(t, id);
 				if (carrel?.state !== 'away' || carrel.absences !== absence) return;
-				await t.run`update carrels set state = 'cleared' where id = ${id}`;
+				await t.run`update carrels set state = 'cleared', cleared_for = ${absence} where id = ${id}`;
 			}),
 	},
 }));

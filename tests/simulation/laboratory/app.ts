@@ -1,9 +1,8 @@
-// A correct app with invoices, keyed jobs and a projection of two logs. Tests plant a bug by replacing a piece of this file.
+// A correct app with invoices and a projection of two logs. Tests plant a bug by replacing a piece of this file.
 import { app, contract, type Reader, service, type Writer } from 'flotilla';
 import { projection } from 'flotilla/projections';
 import { z } from 'zod';
 
-const DAY_MS = 86_400_000;
 const Test = z.object({ id: z.string() });
 const Due = z.object({ cents: z.int() });
 
@@ -12,7 +11,6 @@ export const Tests = contract('tests', {
 	commands: {
 		order: { input: z.object({ sample: z.string() }), output: Test },
 		finish: { input: Test },
-		expire: { input: Test },
 	},
 	events: {
 		ordered: { data: Test, key: 'id' },
@@ -29,30 +27,21 @@ export const Office = contract('office', {
 const testsSql =
 	'create table tests (id text primary key, sample text not null, state text not null)';
 
-const tests = service(
-	Tests,
-	{ needs: { self: Tests }, migrations: [{ name: '0001', sql: testsSql }] },
-	({ tx }) => ({
-		commands: {
-			order: ({ sample }, { commandId: id }) =>
-				tx(async (t) => {
-					await t.run`insert into tests values (${id}, ${sample}, 'ordered')`;
-					t.enqueue.self.expire({ id }, { delayMs: DAY_MS, jobKey: id });
-					t.emit.ordered({ id });
-					return { id };
-				}),
-			finish: ({ id }) =>
-				tx(async (t) => {
-					const { changes } = await t.run`update tests set state = 'done' where id = ${id}`;
-					if (changes > 0) t.emit.finished({ id });
-				}),
-			expire: ({ id }) =>
-				tx(async (t) => {
-					await t.run`update tests set state = 'expired' where id = ${id} and state = 'ordered'`;
-				}),
-		},
-	}),
-);
+const tests = service(Tests, { migrations: [{ name: '0001', sql: testsSql }] }, ({ tx }) => ({
+	commands: {
+		order: ({ sample }, { commandId: id }) =>
+			tx(async (t) => {
+				await t.run`insert into tests values (${id}, ${sample}, 'ordered')`;
+				t.emit.ordered({ id });
+				return { id };
+			}),
+		finish: ({ id }) =>
+			tx(async (t) => {
+				const { changes } = await t.run`update tests set state = 'done' where id = ${id}`;
+				if (changes > 0) t.emit.finished({ id });
+			}),
+	},
+}));
 
 const overview = projection('overview', {
 	version: 1,

@@ -1,12 +1,10 @@
-// A correct app whose leases expire unless they are renewed. Tests plant a bug by replacing a piece of this file.
+// A correct app whose projection counts its leases. Tests plant a bug by replacing a piece of this file.
 import { app, service } from 'flotilla';
 import { projection } from 'flotilla/projections';
 import { z } from 'zod';
 import { Id, Leases } from './contracts.ts';
 
-const HOUR_MS = 3_600_000;
 const RUNNING = 'running';
-const Term = z.object({ term: z.int() });
 const Count = z.object({ count: z.int() });
 
 const usage = projection('usage', {
@@ -27,7 +25,6 @@ const usage = projection('usage', {
 const sql = 'create table leases (id text primary key, label text, state text, term bigint)';
 
 const options = {
-	needs: { self: Leases },
 	migrations: [{ name: '0001', sql }],
 	projections: [usage],
 };
@@ -40,26 +37,12 @@ const leases = service(Leases, options, ({ tx }) => ({
 				if (count >= 100) throw errors.full({ id });
 				await t.run`insert into leases (id, label, state, term) values (${id}, ${label}, ${RUNNING}, 1)`;
 				t.emit.started({ id });
-				t.enqueue.self.expire({ id, term: 1 }, { delayMs: HOUR_MS });
 			});
 		},
-		renew: ({ id }, { errors }) =>
-			tx(async (t) => {
-				const lease = await t.first(Term)`
-					update leases set term = term + 1 where id = ${id} and state = ${RUNNING} returning term`;
-				if (lease === undefined) throw errors.notAssigned({ id });
-				t.enqueue.self.expire({ id, term: lease.term }, { delayMs: HOUR_MS });
-			}),
 		terminate: ({ id }) =>
 			tx(async (t) => {
 				const ended = await t.first(Id)`
 					update leases set state = 'ended' where id = ${id} and state = 'running' returning id`;
-				if (ended !== undefined) t.emit.ended({ id });
-			}),
-		expire: ({ id, term }) =>
-			tx(async (t) => {
-				const ended = await t.first(Id)`
-					update leases set state = 'ended' where state = 'running' and id = ${id} and term = ${term} returning id`;
 				if (ended !== undefined) t.emit.ended({ id });
 			}),
 	},

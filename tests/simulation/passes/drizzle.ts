@@ -1,5 +1,5 @@
 import { bindDrizzle } from '@flotilla/orm/drizzle';
-import { and, eq, ne, sql } from 'drizzle-orm';
+import { and, eq, sql } from 'drizzle-orm';
 import { bigint, pgTable, text } from 'drizzle-orm/pg-core';
 import type { Store } from './templates.ts';
 
@@ -30,12 +30,6 @@ export const store: Store = {
 	load: async (t, id) => await db(t).query.passes.findFirst({ where: eq(passes.id, id) }),
 	setState: async (t, id, state) => {
 		await db(t).update(passes).set({ state }).where(eq(passes.id, id));
-	},
-	expireUnless: async (t, id, state) => {
-		await db(t)
-			.update(passes)
-			.set({ state: 'expired' })
-			.where(and(eq(passes.id, id), ne(passes.state, state)));
 	},
 	wallet: async (t, holder) => {
 		const [wallet] = await db(t).select().from(wallets).where(eq(wallets.holder, holder));

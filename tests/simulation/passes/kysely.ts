@@ -24,14 +24,6 @@ export const store: Store = {
 	setState: async (t, id, state) => {
 		await db(t).updateTable('passes').set({ state }).where('passes.id', '=', id).execute();
 	},
-	expireUnless: async (t, id, state) => {
-		await db(t)
-			.updateTable('passes')
-			.set({ state: 'expired' })
-			.where('id', '=', id)
-			.where('state', 'not in', ['void', state])
-			.execute();
-	},
 	wallet: async (t, holder) => {
 		const { netBalance } = await db(t)
 			.selectFrom('wallets as w')

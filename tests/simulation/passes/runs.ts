@@ -59,43 +59,14 @@ export function calling(
 	};
 }
 
-export const payByAnother: Calls = async (world) => {
-	// From a workload on, the checks watch which columns a handler uses.
-	await briefWorkload(world);
-	await calling('issue', ['get', 'grace'], ['pay', 'grace'])(world);
-};
-
 export const twoLockers: Calls = calling('rentLocker', ['rentLocker', 'ada', 'p-2']);
 
 export const racingTopUps: Calls = (world) =>
 	Promise.all(['abc', 'abcdefgh'].map((id) => calling(['topUp', 'ada', id])(world)));
 
 export const bugs = {
-	anyHolder: ['own?.holder !== principal.subject', 'own === undefined'],
-	overlookedState: ["due?.state !== 'unpaid'", "due?.state === 'returned'"],
-	overlookedInSql: [
-		"if (due?.state !== 'unpaid') return;\n\t\t\t\tawait setState(t, id, 'expired');",
-		"await store.expireUnless(t, id, 'returned');",
-	],
 	secondRefund: [" || pass.state === 'returned'", ''],
 	secondCount: ['if (changes === 0) return;', ''],
 	oldBalance: ['current.balance + amount', 'before.balance + amount'],
 	keptFee: [', { compensate: (_, t) => charge(t, -5) }', ''],
-	ignoredError: ['if (!locker.ok) throw errors.noLocker({});', ''],
 } as const satisfies Record<string, Edit>;
-
-/** `issue` takes a deposit, and `giveBack` cancels and refunds it. `expire` does not, and `pay` accepts a cancelled pass. */
-export const withDeposit: readonly Edit[] = [
-	['await store.addPass(', "await store.charge(t, 'ada', 30); await store.addPass("],
-	["setState(t, id, 'returned')", "setState(t, id, 'cancelled')"],
-];
-
-/** Gives one pass back, and lets another one expire. */
-export const bothEndings: Calls = calling('issue', 'giveBack', ['issue', 'ada', 'p-2']);
-
-/** A correct rule that admits other users, and that the text of the handler does not show. */
-export const ruleInFunction: readonly Edit[] = [
-	['own?.holder !== principal.subject', '!mayPay(own, principal)'],
-	['const SETTLED', 'const mayPay = (pass, user) => pass.holder !== user.subject; const SETTLED'],
-	['guestId: own.holder', "guestId: 'guest-1'"],
-];

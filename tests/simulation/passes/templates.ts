@@ -13,9 +13,6 @@ export const store = {
 	setState: async (t: Writer, id: string, state: string) => {
 		await t.run`update passes set state = ${state} where id = ${id}`;
 	},
-	expireUnless: async (t: Writer, id: string, state: string) => {
-		await t.run`update passes set state = 'expired' where id = ${id} and state <> ${state}`;
-	},
 	wallet: async (t: Reader, holder: string) => {
 		const row = await t.one(Wallet)`select "netBalance" from wallets where holder = ${holder}`;
 		return { balance: row.netBalance };

@@ -1,47 +1,18 @@
-// A correct app: subscriptions to videos, whose rows are loaded and saved as a whole. Tests plant a bug by replacing a piece of this file.
-import { app, type Reader, service, type Writer } from 'flotilla';
+// A correct app: devices and rentals of videos. Tests plant a bug by replacing a piece of this file.
+import { app, service } from 'flotilla';
 import { z } from 'zod';
 import { Billing, Plans, Players } from './contracts.ts';
 import { Provider } from './provider.ts';
 
-const DAY_MS = 86_400_000;
-const Plan = z.object({ id: z.string(), status: z.string(), price: z.int(), periods: z.int() });
-type Plan = z.infer<typeof Plan>;
-
 const migrationsOf = (sql: string) => [{ name: '0001', sql }];
-const load = (t: Reader, id: string) => t.first(Plan)`select * from plans where id = ${id}`;
-
-async function save(t: Writer, { id, status, price, periods }: Plan): Promise<void> {
-	await t.run`insert into plans values (${id}, ${status}, ${price}, ${periods})
-		on conflict (id) do update set status = excluded.status, price = excluded.price, periods = excluded.periods`;
-}
 
 const plansOptions = {
-	needs: { self: Plans, billing: Billing, players: Players },
-	migrations: migrationsOf(`
-		create table plans (id text primary key, status text not null, price bigint not null, periods bigint not null);
-		create table devices (id text primary key, plan_id text not null)`),
+	needs: { billing: Billing, players: Players },
+	migrations: migrationsOf('create table devices (id text primary key, plan_id text not null)'),
 };
 
 const plans = service(Plans, plansOptions, ({ call, saga, tx }) => ({
 	commands: {
-		subscribe: ({ id }) =>
-			tx(async (t) => {
-				if ((await load(t, id)) !== undefined) return;
-				await save(t, { id, status: 'trial', price: 9, periods: 0 });
-				t.enqueue.self.renew({ id }, { delayMs: DAY_MS });
-			}),
-		cancel: ({ id }) =>
-			tx(async (t) => {
-				const current = await load(t, id);
-				if (current !== undefined) await save(t, { ...current, status: 'cancelled' });
-			}),
-		renew: ({ id }) =>
-			tx(async (t) => {
-				const due = await load(t, id);
-				if (due === undefined || due.status === 'cancelled') return;
-				t.emit.due({ id, price: due.price });
-			}),
 		register: ({ id, deviceId }) =>
 			tx(async (t) => {
 				const { changes } =
@@ -68,39 +39,19 @@ const plans = service(Plans, plansOptions, ({ call, saga, tx }) => ({
 				throw errors.declined({});
 			}),
 	},
-	on: {
-		billing: {
-			paid: async ({ id }, { t }) => {
-				const plan = await load(t, id);
-				if (plan === undefined || plan.status === 'cancelled') return;
-				await save(t, { ...plan, status: 'active', periods: plan.periods + 1 });
-			},
-		},
-	},
 }));
 
 const provider = new Provider();
-const billingOptions = {
-	needs: { plans: Plans },
-	migrations: migrationsOf('create table invoices (plan_id text not null, price bigint not null)'),
-};
 
-const billing = service(Billing, billingOptions, ({ tx }) => ({
+const billing = service(Billing, { migrations: [] }, () => ({
 	commands: {
-		pay: ({ id }) => tx((t) => t.emit.paid({ id })),
+		ping: () => {},
 		charge: async ({ id }, { commandId }) => {
 			if (!(await provider.charge(id, commandId))) throw new Error('The charge has failed.');
 		},
 		refund: async ({ id }, { commandId }) => {
 			const isRefunded = await provider.refund(id, commandId);
 			if (!isRefunded) throw new Error('The refund has failed.');
-		},
-	},
-	on: {
-		plans: {
-			due: async ({ id, price }, { t }) => {
-				await t.run`insert into invoices values (${id}, ${price})`;
-			},
 		},
 	},
 }));

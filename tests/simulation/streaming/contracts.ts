@@ -8,15 +8,11 @@ const errors = { declined: z.object({}) };
 export const Plans = contract('plans', {
 	version: 1,
 	commands: {
-		subscribe: { input: ById, auth: 'user' },
-		cancel: { input: ById, auth: 'user' },
 		register: { input: Device, auth: 'user' },
 		signOut: { input: ById, auth: 'user' },
 		rent: { input: ById, errors, auth: 'user' },
-		renew: { input: ById },
 	},
 	events: {
-		due: { data: ById.extend({ price: z.int() }), key: 'id' },
 		registered: { data: Device, key: 'id' },
 		signedOut: { data: ById.extend({ deviceIds: z.array(z.string()) }), key: 'id' },
 	},
@@ -25,11 +21,10 @@ export const Plans = contract('plans', {
 export const Billing = contract('billing', {
 	version: 1,
 	commands: {
-		pay: { input: ById, auth: 'user' },
+		ping: { auth: 'user' },
 		charge: { input: ById },
 		refund: { input: ById },
 	},
-	events: { paid: { data: ById, key: 'id' } },
 });
 
 export const Players = contract('players', {

@@ -20,14 +20,11 @@ const sql = `
 	insert into classes values (0);
 	insert into accounts values (0)`;
 
-const find = (t: Writer, id: string) =>
-	db(t).selectFrom('bookings').selectAll().where('id', '=', id).executeTakeFirst();
-
 async function setStatus(t: Writer, id: string, status: string): Promise<void> {
 	await db(t).updateTable('bookings').set({ status }).where('id', '=', id).execute();
 }
 
-const options = { needs: { self: Studio }, migrations: [{ name: '0001', sql }] };
+const options = { migrations: [{ name: '0001', sql }] };
 
 const studio = service(Studio, options, ({ read, tx, saga }) => ({
 	commands: {
@@ -50,22 +47,7 @@ const studio = service(Studio, options, ({ read, tx, saga }) => ({
 				await s.tx('confirm', async (t) => {
 					await setStatus(t, id, 'confirmed');
 					await t.run`update accounts set income = income + 5`;
-					t.enqueue.self.markNoShow({ id }, { delayMs: HOUR_MS });
 				});
-			}),
-		cancel: ({ id }) =>
-			tx(async (t) => {
-				if ((await find(t, id))?.status !== 'confirmed') return;
-				await setStatus(t, id, 'cancelled');
-				await t.run`update accounts set income = income - 5`;
-				await t.run`update classes set taken = taken - ${1}`;
-				t.emit.cancelled({ id });
-			}),
-		markNoShow: ({ id }) =>
-			tx(async (t) => {
-				const booking = await find(t, id);
-				if (booking?.status !== 'confirmed') return;
-				await setStatus(t, id, 'no_show');
 			}),
 		invite: ({ id }) =>
 			tx(async (t) => {

@@ -7,11 +7,8 @@ export const Studio = contract('studio', {
 	version: 1,
 	commands: {
 		book: { input: z.object({ id: z.string(), pays: z.boolean() }), errors: { declined: Id } },
-		cancel: { input: Id },
-		markNoShow: { input: Id },
 		invite: { input: Id },
 		resend: { input: Id },
 		sweep: {},
 	},
-	events: { cancelled: { data: Id, key: 'id' } },
 });

@@ -75,10 +75,6 @@ const bookings = service(Bookings, options, ({ tx, read, saga, call }) => ({
 				await t.run`insert into bookings values (${id}, 'new', 1)`;
 				await t.run`insert into lockers values (${id})`;
 			}),
-		cancel: ({ id }) =>
-			tx(async (t) => {
-				await t.run`update bookings set state = 'cancelled' where id = ${id}`;
-			}),
 		confirm: ({ id }) =>
 			tx(async (t) => {
 				const { changes } =
@@ -98,13 +94,6 @@ const bookings = service(Bookings, options, ({ tx, read, saga, call }) => ({
 					await t.run`update bookings set state = 'expired' where id = ${id} and state = 'new'`;
 				if (expired.changes === 0) return;
 				await t.run`update lockers set booking_id = null where booking_id = ${id}`;
-			}),
-		subscribe: (input) => tx((t) => void t.enqueue.self.renew(input, later)),
-		renew: ({ id }) =>
-			tx(async (t) => {
-				const { changes } =
-					await t.run`update bookings set period = period + 1 where id = ${id} and state in ('new')`;
-				if (changes > 0) t.emit.confirmed({ id });
 			}),
 		ask: () =>
 			saga(async (s) => {
@@ -140,7 +129,6 @@ const bookings = service(Bookings, options, ({ tx, read, saga, call }) => ({
 				await t.run`update bookings set state = 'lapsed' where id = ${id}`;
 			}),
 		apply: ({ id }) => tx(async (t) => void (await t.startSaga.review({ id }, { id }))),
-		approve: ({ id }) => tx(async (t) => void (await t.signal(id, 'approval', {}))),
 		withdraw: ({ id }) => tx(async (t) => void (await t.cancelSaga(id, 'withdrawn'))),
 		review: ({ id }) =>
 			saga(async (s) => {

@@ -1,7 +1,5 @@
 import { assignedValue } from '../recording/assignments.ts';
-import { SAME_TIME_MS } from '../recording/moved-deadlines.ts';
 import { type RecordedStatement, tableOf } from '../recording/records.ts';
-import { timeOf } from '../recording/stored-times.ts';
 import { isStateColumn } from '../recording/values.ts';
 import { computedChangeOf, countersOf } from './counters.ts';
 
@@ -33,11 +31,6 @@ export function movementsOf(write: RecordedStatement): readonly Movement[] {
 	return [...ofNumbers, ofRows].filter(({ direction }) => Math.abs(direction) === 1);
 }
 
-/** Whether a movement occupies or frees a row of a table such as `reservations`. */
-export function isOfHold({ write, resource }: Movement): boolean {
-	return resource === tableOf(write) && HOLDS.test(write.shape.target ?? '');
-}
-
 /** The columns with which an update occupies a row: it names a holder, or sets a state such as `reserved`. */
 export function occupyingColumnsOf(write: RecordedStatement): readonly string[] {
 	if (write.shape.verb !== 'update' || occupationOf(write) !== 1) return [];
@@ -49,14 +42,8 @@ export function occupyingColumnsOf(write: RecordedStatement): readonly string[] 
 }
 
 /** Whether a state says that a row is only set aside for somebody. */
-export function isHeld(state: unknown): boolean {
+function isHeld(state: unknown): boolean {
 	return typeof state === 'string' && HELD.test(state);
-}
-
-/** A hold that has a time in the future may end by itself. */
-export function lapses(write: RecordedStatement): boolean {
-	const isAhead = (value: unknown): boolean => timeOf(value) > write.wallMs + SAME_TIME_MS;
-	return write.statement.values.some(isAhead) || /interval|datetime\(/.test(write.shape.text);
 }
 
 export function reverses(one: Movement, other: Movement): boolean {

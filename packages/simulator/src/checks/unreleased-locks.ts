@@ -1,3 +1,4 @@
+import type { HeldLock } from 'flotilla/locks';
 import type { Recording } from '../recording/recording.ts';
 import type { HandlerRun, LockRequest } from '../recording/records.ts';
 import type { Suspicion } from './suspicion.ts';
@@ -9,9 +10,9 @@ interface Grant extends LockRequest {
 	readonly atMs: number;
 }
 
-/** Finds handlers that have ended with a lock, so that the platform had to give it up. */
+/** Finds handlers that have ended with a lock, so that the platform had to give it up. The platform says so itself, so this is certain. */
 export function unreleasedLocks({ logs, runs }: Recording): Suspicion[] {
-	const grants = runs.flatMap(grantsOf).sort((left, right) => left.atMs - right.atMs);
+	const grants = runs.flatMap(abandonedBy).sort((left, right) => left.atMs - right.atMs);
 	return logs.items.flatMap(({ message, fields, machine, atMs }) => {
 		if (message !== 'a lock was lost') return [];
 		const [, name] = ABANDONED.exec(String(fields.error)) ?? [];
@@ -25,16 +26,20 @@ export function unreleasedLocks({ logs, runs }: Recording): Suspicion[] {
 	});
 }
 
-function grantsOf(run: HandlerRun): Grant[] {
-	return (run.locks ?? []).flatMap(({ name, site, end }) =>
-		end !== undefined && 'result' in end ? { name, site, run, atMs: end.atMs } : [],
-	);
+/** The locks that the platform has taken from a run. The run of a stream ends before its work. */
+function abandonedBy(run: HandlerRun): Grant[] {
+	return (run.locks ?? []).flatMap(({ name, site, end }) => {
+		if (run.stream !== undefined || end === undefined || !('result' in end)) return [];
+		const { reason } = (end.result as HeldLock).signal;
+		return ABANDONED.test(String(reason)) ? { name, site, run, atMs: end.atMs } : [];
+	});
 }
 
 function suspicionOf({ run, name, site }: Grant, atMs: number): Suspicion {
 	return {
 		check: 'unreleased-lock',
 		name: `${run.name} does not release a lock`,
+		isCertain: true,
 		summary: `${run.name} ended while it held the lock '${name}'. Other calls have to wait until that expires.`,
 		lines: [{ role: 'acquired', sites: [site], isOwn: true }],
 		remedy: 'Declare the lock with `await using`.',

@@ -2,13 +2,9 @@ import type { Failure } from '../kernel/assertions.ts';
 import { type CallSite, linesOf, type SourceLine } from '../recording/call-site.ts';
 import type { Recording } from '../recording/recording.ts';
 import type { Sources } from '../recording/sources.ts';
-import { abandonedSteps } from './abandoned-steps.ts';
 import { aliasedRows } from './aliased-rows.ts';
-import { bulkUpdates } from './bulk-updates.ts';
 import { callsAfterCommit } from './calls-after-commit.ts';
-import { cancelledRows } from './cancelled-rows.ts';
 import { comparedClocks } from './compared-clocks.ts';
-import { continuedJobs } from './continued-jobs.ts';
 import { dismissalAdvice, isDismissed } from './dismissals.ts';
 import { doubleCounts } from './double-counts.ts';
 import { droppedSignals } from './dropped-signals.ts';
@@ -18,7 +14,6 @@ import { Endings } from './endings.ts';
 import { eventOrder } from './event-order.ts';
 import { idleCompensations } from './idle-compensations.ts';
 import { ignoredConflicts } from './ignored-conflicts.ts';
-import { ignoredErrors } from './ignored-errors.ts';
 import { ignoredGuards } from './ignored-guards.ts';
 import { impureTransactions } from './impure-transactions.ts';
 import { incompleteCompensations } from './incomplete-compensations.ts';
@@ -27,26 +22,18 @@ import { lostRequests } from './lost-requests.ts';
 import { lostTimers } from './lost-timers.ts';
 import type { LostUpdates } from './lost-updates.ts';
 import { needsMadeUpTenants } from './made-up-tenants.ts';
-import { missingAuthorizations } from './missing-authorizations.ts';
-import { missingEvents } from './missing-events.ts';
-import { missingReleases } from './missing-releases.ts';
 import { needlessCompensations } from './needless-compensations.ts';
 import { partialEffects } from './partial-effects.ts';
 import { randomSagas } from './random-sagas.ts';
-import { recountedRows } from './recounted-rows.ts';
 import { repeatedEffects } from './repeated-effects.ts';
-import { restartedTimers } from './restarted-timers.ts';
-import { sharedJobKeys } from './shared-job-keys.ts';
 import { staleAllocations } from './stale-allocations.ts';
 import { staleCaches } from './stale-caches.ts';
 import { staleSteps } from './stale-steps.ts';
-import { staleTimers } from './stale-timers.ts';
 import type { SuspectLine, Suspicion } from './suspicion.ts';
 import { tenantLeaks } from './tenant-leaks.ts';
 import { unexecutedQueries } from './unexecuted-queries.ts';
 import { unknownOutcomes } from './unknown-outcomes.ts';
 import { unreleasedLocks } from './unreleased-locks.ts';
-import { usesAfterRelease } from './uses-after-release.ts';
 import { wrongAmounts } from './wrong-amounts.ts';
 
 /**
@@ -73,14 +60,9 @@ export function suspicionsOf(
 		...(isComplete
 			? [
 					...partialEffects(recording),
-					...abandonedSteps(recording),
 					...idleCompensations(recording),
 					...incompleteCompensations(recording, endings),
 					...wrongAmounts(recording, endings),
-					...missingEvents(recording, endings),
-					...missingReleases(endings),
-					...sharedJobKeys(recording),
-					...usesAfterRelease(endings),
 				]
 			: []),
 		...needlessCompensations(recording),
@@ -88,26 +70,18 @@ export function suspicionsOf(
 		...randomSagas(recording),
 		...repeatedEffects(recording),
 		...doubleCounts(recording),
-		...recountedRows(recording),
 		...staleCaches(recording),
 		...staleAllocations(recording),
 		...eventOrder(recording),
 		...lateWrites(recording),
 		...staleSteps(recording),
 		...aliasedRows(recording),
-		...cancelledRows(recording),
-		...continuedJobs(recording),
-		...bulkUpdates(recording),
-		...staleTimers(recording),
 		...earlyTimers(recording),
-		...restartedTimers(recording),
 		...lostTimers(recording),
-		...missingAuthorizations(recording),
 		...tenantLeaks(recording),
 		...comparedClocks(recording),
 		...ignoredGuards(recording),
 		...ignoredConflicts(recording),
-		...ignoredErrors(recording),
 		...lostRequests(recording),
 		...impureTransactions(recording),
 		...droppedWrites(recording),

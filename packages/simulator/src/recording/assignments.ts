@@ -74,9 +74,3 @@ export function conditionStringsOf({
 	);
 	return [...literals.map((literal) => literal.slice(1, -1)), ...parameters];
 }
-
-/** Whether an insert has a string, as a parameter or a literal. It need not name its columns. */
-export function insertsValue({ statement }: RecordedStatement, text: string): boolean {
-	const literal = new RegExp(`[(,]\\s*'${RegExp.escape(text)}'\\s*[,)]`);
-	return statement.values.includes(text) || literal.test(statement.strings.join('?'));
-}

@@ -15,7 +15,7 @@ export function changedBy(write: RecordedStatement): readonly string[] {
 }
 
 /** The query that has just read the one row of a write. */
-export function loadedBefore(write: RecordedStatement): RecordedStatement | undefined {
+function loadedBefore(write: RecordedStatement): RecordedStatement | undefined {
 	const { statements } = write.transaction;
 	const last = statements.findLast(
 		(one) => one.order < write.order && one.shape.tables.includes(write.shape.target as string),

@@ -71,7 +71,7 @@ export function delayedJobsOf({ transaction }: RecordedStatement): readonly Acti
 }
 
 /** When a job is due, in milliseconds since 1970; `NaN` for another action. */
-export function timeOfJob(action: Action): number {
+function timeOfJob(action: Action): number {
 	if (action.kind !== 'enqueue') return Number.NaN;
 	const { delayMs = 0 } = (action.options ?? {}) as { readonly delayMs?: number };
 	return dueMsOf(action) ?? action.wallMs + delayMs;

@@ -13,7 +13,6 @@ import {
 	SIGNALS,
 	WAITS,
 } from './records.ts';
-import { watchForUnreadError } from './unread-errors.ts';
 import { watchBindings } from './watch-bindings.ts';
 
 /** Wraps the clients, the transactions and the sagas of a service, so that their use is recorded as actions. */
@@ -160,7 +159,6 @@ export class RecordedHandles {
 					? { ...(options as object), compensate: compensating }
 					: withCompensationSite(options, cause),
 			);
-			watchForUnreadError(cause, outcome);
 			recording.stepResults.arriving(stepKey, outcome);
 			return outcome;
 		};
@@ -193,9 +191,7 @@ export class RecordedHandles {
 			const perform = () => (method as Method)(...values);
 			const action = this.#recording.act({ ...what, input, options, data });
 			if (action === undefined) return perform();
-			const outcome = this.#recording.ending(action, perform);
-			if (what.kind === 'call') watchForUnreadError(action, outcome);
-			return outcome;
+			return this.#recording.ending(action, perform);
 		};
 	}
 }

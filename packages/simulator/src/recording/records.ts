@@ -123,8 +123,6 @@ export interface Action {
 	compensationSite?: CallSite;
 	/** The runs that it has caused. */
 	readonly effects: HandlerRun[];
-	/** The code of the error in its result, as `try` returns it, until the handler reads that result. */
-	unreadError?: string | undefined;
 	end?: Ending;
 }
 

@@ -69,18 +69,6 @@ export class UsedColumns {
 	}
 
 	/**
-	 * Whether all reads of a column may be those of copies such as `{ ...row, plan }`, which read every field.
-	 *
-	 * @param copies How many the code of the handler shows.
-	 */
-	isOnlyCopied(column: string, copies: number): boolean {
-		const readsOf = (name: string): number => this.#reads.get(fieldKeyOf(name)) ?? 0;
-		const reads = readsOf(column);
-		if (this.#usesAll || reads === 0 || reads > copies) return false;
-		return this.#fields.every((name) => readsOf(name) >= reads);
-	}
-
-	/**
 	 * Returns the values of the used columns.
 	 *
 	 * @param harmless The number of reads of a field that are no use of it.

@@ -52,6 +52,7 @@ export const LAYERS: Readonly<Record<string, readonly string[]>> = {
 		'disk',
 		'cryptography',
 		'database',
+		'snapshot',
 		'globals',
 		'drive',
 		'modules',

@@ -57,5 +57,6 @@ export {
 	type SimulationOptions,
 	simulation,
 } from './simulation/simulation.ts';
+export { inspectSnapshot, type SnapshotFile } from './snapshot/snapshot-file.ts';
 export type { StoryStep } from './story/story.ts';
 export type { CallLink, PreemptionPoint, Script, ScriptedCall } from './workload/script/script.ts';

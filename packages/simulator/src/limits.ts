@@ -34,6 +34,9 @@ export const limits = {
 	/** Migrated databases that a thread keeps for later runs, and the size of each. */
 	databaseTemplates: 32,
 	databaseTemplateBytes: 4_000_000,
+	/** The rows of a snapshot from which a run starts, with those of the platform, and the size of its file. */
+	snapshotRows: 100_000,
+	snapshotBytes: 20_000_000,
 	/** Queries of checks whose results a database keeps, the results of each, and the rows of a result. Others run again. */
 	cachedQueries: 100,
 	cachedResults: 50,

@@ -26,6 +26,7 @@ const WITHOUT_INTERFACE = new Set([
 	'@flotilla/server/cli',
 	'@flotilla/server/project',
 	'@flotilla/server/settings',
+	'@flotilla/server/snapshot',
 	'flotilla/internal',
 	'flotilla/internal/admin',
 	'flotilla/internal/replication',

@@ -50,6 +50,12 @@ export function addSim(cli: Command): void {
 			'--rollout <VERSIONS...>',
 			'OLD NEW, two directories or modules: roll out and roll back during each run',
 		)
+		.addOption(
+			new Option(
+				'--from <SNAPSHOT>',
+				'start each run with the data, the waiting work and the time of a backup',
+			).conflicts(['cores', 'demo']),
+		)
 		.option('--focus <NAME>', 'steer every run towards an operation, an error, a step or a state')
 		.option(
 			'--strict',
@@ -103,6 +109,7 @@ Examples:
   flotilla sim shop.sim.ts --seed 42 --trace
   flotilla sim regressions/stock-is-never-negative-42-1c9f0e.json --trace
   flotilla sim --rollout .flotilla/old .
+  flotilla sim --from shop.snapshot --rollout .flotilla/old .
   flotilla sim --demo cap
   flotilla sim --cores raft --random --seeds 1000
   flotilla sim --cores paxos --seed 1 --svg > paxos.svg

@@ -79,7 +79,7 @@ export class JsonLines implements View {
 			remark: remark ?? null,
 			replay:
 				investigated?.calls && saved?.replay
-					? regressionLine(saved.replay)
+					? regressionLine(saved.replay, this.#typed)
 					: replayLine(finding, this.#typed, saved),
 			regression: saved?.regression ?? (regression === undefined ? null : shownPath(regression)),
 			page: saved?.page ?? null,

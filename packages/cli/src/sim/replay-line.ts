@@ -1,5 +1,5 @@
 import { shellWord, shownPath } from '@flotilla/server/cli';
-import { type BatchFinding, generatedName } from '@flotilla/simulator';
+import { type BatchFinding, generatedName, readRegression } from '@flotilla/simulator';
 import type { SimArguments } from './request.ts';
 import type { SavedFinding } from './saved-finding.ts';
 
@@ -16,8 +16,8 @@ export function replayLine(
 	saved: SavedFinding | undefined,
 ): string {
 	const { simulation, regression, focus, investigated } = finding;
-	const { faults, for: forMs, engine, rollout, strict } = typed;
-	if (regression !== undefined) return regressionLine(shownPath(regression));
+	const { faults, for: forMs, engine, from, rollout, strict } = typed;
+	if (regression !== undefined) return regressionLine(shownPath(regression), typed);
 	// Calls do not fit on a line.
 	const isShort =
 		investigated?.only !== undefined &&
@@ -32,12 +32,15 @@ export function replayLine(
 	if (faults !== undefined) words.push('--faults', faults.join(','));
 	if (forMs !== undefined) words.push('--for', `${forMs}ms`);
 	if (engine !== undefined) words.push('--engine', engine);
+	if (from !== undefined) words.push('--from', from);
 	if (rollout !== undefined) words.push('--rollout', ...rollout);
 	if (strict && simulation.name !== generatedName) words.push('--strict');
 	return [...words, '--trace'].map(shellWord).join(' ');
 }
 
 /** Returns the command that replays a saved finding. */
-export function regressionLine(path: string): string {
-	return `npx flotilla sim ${shellWord(path)} --trace`;
+export function regressionLine(path: string, { from }: SimArguments): string {
+	const needsSnapshot = from !== undefined && readRegression(path).snapshotTakenAt !== undefined;
+	const words = ['npx', 'flotilla', 'sim', path, ...(needsSnapshot ? ['--from', from] : [])];
+	return [...words, '--trace'].map(shellWord).join(' ');
 }

@@ -8,6 +8,7 @@ import {
 	type Regression,
 	replayOptionsOf,
 	type SimulateOptions,
+	type SnapshotFile,
 	selectFaults,
 } from '@flotilla/simulator';
 import type { Limits } from 'flotilla/run';
@@ -26,6 +27,8 @@ export interface SimArguments {
 	readonly for?: number;
 	/** The paths of the old and the new version. */
 	readonly rollout?: readonly string[];
+	/** The path of a snapshot. */
+	readonly from?: string;
 	readonly engine?: 'sqlite' | 'postgres';
 	readonly focus?: string;
 	readonly strict?: boolean;
@@ -45,6 +48,7 @@ export interface SimRequest {
 	readonly shows: 'text' | 'json' | 'trace';
 	/** Whether findings are saved as files. */
 	readonly saves: boolean;
+	readonly snapshot?: SnapshotFile;
 	/** The URL of the app that runs in the place of a directory without simulations. */
 	readonly impliedApp?: string;
 }
@@ -63,6 +67,9 @@ export interface Configured {
 	readonly settings?: SimulateOptions['settings'];
 	/** The path of the module with the app. */
 	readonly app?: string | undefined;
+	/** That of `--from`, and the key of its stored results. */
+	readonly snapshot?: SnapshotFile;
+	readonly encryptionKey?: string | undefined;
 }
 
 /**
@@ -71,12 +78,17 @@ export interface Configured {
 export function requestOf(
 	path: string,
 	typed: SimArguments,
-	{ limits = {}, settings, app }: Configured = {},
+	{ limits = {}, settings, app, snapshot, encryptionKey }: Configured = {},
 ): SimRequest {
 	const { files, regression, isApp, impliedApp, app: beside } = findSimulations(path, app);
 	const { trace = false, json = false, simulation, jobs, shrinkAttempts } = typed;
 	const seeds = regression === undefined ? seedsOf(typed) : [regression.seed];
-	if (regression !== undefined) rejectBesideRegression(typed);
+	if (regression !== undefined) {
+		rejectBesideRegression(typed);
+		requireSnapshotOf(regression, snapshot);
+	}
+	// A finding from a snapshot is saved as its seed alone, without the faults of `--only`.
+	const fitsFile = typed.rollout === undefined && !(snapshot && typed.only);
 	if (trace && seeds.length > 1) {
 		throw new UsageError(
 			'--trace prints a single run: choose it with --seed S and leave out --seeds.',
@@ -86,7 +98,8 @@ export function requestOf(
 	return {
 		shows: trace ? 'trace' : json ? 'json' : 'text',
 		// The old version will be gone when later runs replay their regressions.
-		saves: typed.save && regression === undefined && typed.rollout === undefined,
+		saves: typed.save && regression === undefined && fitsFile,
+		...(snapshot && { snapshot }),
 		...(impliedApp !== undefined && { impliedApp }),
 		batch: {
 			files,
@@ -94,6 +107,7 @@ export function requestOf(
 			options: {
 				...(regression === undefined && Object.keys(limits).length > 0 && { limits }),
 				...(isApp && settings !== undefined && { settings }),
+				...(snapshot && { from: snapshot.path, ...(encryptionKey && { encryptionKey }) }),
 				...runOptionsOf(typed, regression),
 			},
 			...(regression !== undefined && { saved: { ...regression, path: resolve(path) } }),
@@ -178,6 +192,17 @@ function onlyOf(ids: readonly string[], { seed }: SimArguments): readonly string
 	}
 	selected(ids.map((id) => id.slice(0, id.indexOf('/'))));
 	return ids;
+}
+
+/** On other data, the replay would pass and look like a fix. */
+function requireSnapshotOf({ snapshotTakenAt }: Regression, given: SnapshotFile | undefined): void {
+	if (snapshotTakenAt === given?.takenAt) return;
+	if (snapshotTakenAt === undefined)
+		throw new UsageError('A saved finding defines its own run: leave out --from.');
+	const other = given === undefined ? '' : `, not from that of ${given.takenAt}`;
+	throw new UsageError(
+		`This finding started from the snapshot of ${snapshotTakenAt}${other}. Name that snapshot with --from.`,
+	);
 }
 
 /** Rejects options beside a saved finding, which already fixes the seed and its faults. */

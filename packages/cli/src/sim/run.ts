@@ -13,6 +13,7 @@ import { hasNoSuccess } from './coverage-lines.ts';
 import { JsonLines } from './json-lines.ts';
 import { type Configured, requestOf, type SimArguments, type SimRequest } from './request.ts';
 import { EXAMPLE } from './simulation-files.ts';
+import { snapshotOf } from './snapshot.ts';
 import { TextView } from './text-view.ts';
 import { TraceView } from './trace-view.ts';
 import { searchForOrphans } from './unclaimed-regressions.ts';
@@ -31,8 +32,9 @@ export async function runSim(path: string, typed: SimArguments): Promise<number>
 		return runCores(typed.cores, typed);
 	}
 	if (typed.svg) throw new UsageError('--svg draws a run of cores: add --cores raft.');
-	const request = requestOf(path, typed, await configuredFor(path));
+	const request = requestOf(path, typed, await configuredFor(path, typed));
 	const view = viewOf(request, typed);
+	for (const warning of request.snapshot?.warnings ?? []) view.output?.(`${warning}\n`);
 	const orphansOf = searchForOrphans(path, request);
 	using interruption = new Interruption();
 	try {
@@ -53,13 +55,14 @@ export async function runSim(path: string, typed: SimArguments): Promise<number>
 	}
 }
 
-async function configuredFor(path: string): Promise<Configured> {
+async function configuredFor(path: string, { from }: SimArguments): Promise<Configured> {
 	const project = projectAround(path);
 	const config = await readSettings(project, {});
 	const ofProject =
 		typeof config.app === 'string' ? resolve(project.directory, config.app) : project.usualModule;
 	const app = appOfDirectory(resolve(path), { directory: project.directory, app: ofProject });
-	return { limits: runLimitsOf(config), settings: config.settings, app };
+	const common = { limits: runLimitsOf(config), settings: config.settings, app };
+	return from === undefined ? common : { ...common, ...(await snapshotOf(from, config)) };
 }
 
 /** A directory stands for the app in it. Only the current one may also stand for the project around it, as in other commands. */

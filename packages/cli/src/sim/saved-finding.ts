@@ -51,11 +51,14 @@ export function saveFinding(
 		}
 	};
 	const isWarning = failure.kind === 'warning';
-	const hasFile = !isWarning || investigated.calls !== undefined;
+	// Calls and pictures would copy the data of a snapshot.
+	const hasData = investigated.report.snapshotTakenAt !== undefined;
+	const hasFile = !isWarning || (investigated.calls !== undefined && !hasData);
 	const replay = hasFile
 		? trying(() => shownPath(keep(finding, investigated, request)))
 		: undefined;
-	const [page, ...diagrams] = trying(() => writePictures(simulation.name, investigated)) ?? [];
+	const pictures = hasData ? [] : trying(() => writePictures(simulation.name, investigated));
+	const [page, ...diagrams] = pictures ?? [];
 	return { regression: isWarning ? undefined : replay, replay, page, diagrams };
 }
 
@@ -79,7 +82,7 @@ function writePictures(simulation: string, finding: Finding): readonly string[] 
 function keep(
 	{ simulation, focus }: BatchFinding,
 	investigated: Finding,
-	{ batch }: SimRequest,
+	{ batch, snapshot }: SimRequest,
 ): string {
 	const { forMs, faults, engine, limits } = batch.options ?? {};
 	const beside = fileURLToPath(new URL('regressions/', simulation.file));
@@ -91,6 +94,7 @@ function keep(
 		...(engine !== undefined && { engine }),
 		...(limits !== undefined && { limits }),
 		...(focus !== undefined && { focus }),
+		...(snapshot && { snapshotTakenAt: snapshot.takenAt }),
 		...((simulation.name === generatedName || directory !== beside) && { module }),
 	});
 }

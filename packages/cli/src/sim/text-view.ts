@@ -146,7 +146,8 @@ export class TextView implements View {
 		// Without a file, no command repeats the calls of the story alone.
 		const label = finding.investigated?.calls && !finding.regression ? 'Seed:  ' : 'Replay:';
 		if (saved?.replay === undefined) lines.push(`  ${label}  ${line}`);
-		else lines.push(`  Replay:  ${regressionLine(saved.replay)}`, `  Seed:    ${line}`);
+		else
+			lines.push(`  Replay:  ${regressionLine(saved.replay, this.#typed)}`, `  Seed:    ${line}`);
 		if (saved === undefined) return lines.join('\n');
 		const { page, diagrams } = saved;
 		if (page !== undefined) lines.push(`  Page:    ${page}`);

@@ -19,7 +19,7 @@ import { filesBelow, SIMULATION } from './simulation-files.ts';
  */
 export function searchForOrphans(
 	path: string,
-	{ batch }: SimRequest,
+	{ batch, snapshot }: SimRequest,
 ): (result: BatchResult, signal: AbortSignal) => Promise<readonly Orphan[]> {
 	if (!batch.regressions || batch.simulations !== undefined) return async () => [];
 	const whole = resolve(path);
@@ -31,18 +31,32 @@ export function searchForOrphans(
 	);
 	return async ({ regressions }) => {
 		const unclaimed = saved.filter((file) => !regressions.includes(file));
-		return [...orphansAmong(unclaimed), ...unclaimed.flatMap((file) => ofOtherApp(file) ?? [])];
+		const { waiting = [], others = [] } = Object.groupBy(unclaimed, (file) =>
+			!snapshot && regressionIn(file)?.snapshotTakenAt ? 'waiting' : 'others',
+		);
+		return [
+			...orphansAmong(others),
+			...others.flatMap((file) => ofOtherApp(file) ?? []),
+			...waiting.map((file) => ({
+				text: `${shownPath(file)} was not replayed: it needs --from with its snapshot.`,
+				isCertain: false,
+			})),
+		];
 	};
 }
 
-function ofOtherApp(file: string): Orphan | undefined {
-	let regression: Regression;
+function regressionIn(file: string): Regression | undefined {
 	try {
-		regression = readRegression(file);
+		return readRegression(file);
 	} catch {
 		// Other tools have such directories too.
 		return undefined;
 	}
+}
+
+function ofOtherApp(file: string): Orphan | undefined {
+	const regression = regressionIn(file);
+	if (regression === undefined) return undefined;
 	const { simulation, module = 'app.ts' } = regression;
 	if (simulation !== generatedName) return undefined;
 	const app = resolve(file, '../..', module);

@@ -1,5 +1,6 @@
 import type { PendingMigration } from '../database/migrations/migrate.ts';
 import type { Databases } from '../host/database.ts';
+import type { Host } from '../host/host.ts';
 import { nodeHost } from '../node/node-host.ts';
 import type { App } from '../service/app.ts';
 import { Telemetry } from '../telemetry/telemetry.ts';
@@ -83,13 +84,13 @@ export async function findAppData(
  */
 export async function openAppDatabases(
 	app: App,
-	options: Omit<MigrateOptions, 'check'>,
+	options: Omit<MigrateOptions, 'check'> & { readonly host?: Host | undefined },
 ): Promise<AppDatabases> {
 	// A process without databases does not load these.
 	const { checkMigrations, migrateTogether } = await import('../database/migrations/migrate.ts');
 	const { waitOptionsOf } = await import('../database/migrations/migration-waits.ts');
 	const { migrateInOrder, neighboursAmong } = await import('./migration-order.ts');
-	const host = nodeHost();
+	const { host = nodeHost() } = options;
 	const limits = resolveLimits(options.limits);
 	// In one order for all versions, or two runs could wait for each other.
 	const services = servedServices(app, options).toSorted((a, b) =>

@@ -67,7 +67,11 @@ export class RestoreTarget {
 			const isMigrated =
 				applied.length > 0 &&
 				head.migrations.every(({ owner, name }) => owner === 'flotilla' || applied.includes(name));
-			return { service: this.service, head, targets: await reader.tables(), isMigrated };
+			// A PGlite has one service, and two that have started at the same time have the same ids.
+			const targets = (await reader.tables()).map((table) =>
+				this.#database.isSingleSession ? { ...table, id: undefined } : table,
+			);
+			return { service: this.service, head, targets, isMigrated };
 		});
 	}
 

@@ -2,6 +2,7 @@ import { type FileHandle, mkdtempDisposable, open, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { type App, FlotillaError, isFlotillaError } from 'flotilla';
+import type { Host } from 'flotilla/engine';
 import { bareMessage } from 'flotilla/internal';
 import {
 	type AppDatabases,
@@ -37,6 +38,11 @@ export interface RestoreOptions extends CopyOptions {
 	readonly skip?: readonly string[] | undefined;
 }
 
+/** A host whose databases take the place of the embedded ones. */
+interface OnHost {
+	readonly host?: Host;
+}
+
 interface Verified {
 	readonly file: string;
 	readonly head: Head;
@@ -60,6 +66,18 @@ export async function restore(
 	return memberDirs
 		? restoreMembers(app, { file, head }, { ...options, memberDirs })
 		: restoreDatabases(app, { file, head }, options);
+}
+
+/** Like `restore`, for the databases of another host. Returns the head of the snapshot. */
+export async function restoreOnHost(
+	app: App,
+	file: string,
+	options: { readonly dataDir: string; readonly host: Host },
+): Promise<Head> {
+	const head = await verifiedHead(file, {});
+	checkVersion(app, head);
+	await restoreDatabases(app, { file, head }, options);
+	return head;
 }
 
 /** Restores into temporary SQLite files, whose content becomes the first state of each member. */
@@ -99,10 +117,10 @@ async function restoreMembers(
 async function restoreDatabases(
 	app: App,
 	{ file, head }: Verified,
-	options: RestoreOptions,
+	options: RestoreOptions & OnHost,
 ): Promise<CopyResult> {
-	const { dataDir, databases, skip = [] } = options;
-	const location = { dataDir, ...(databases && { databases }) };
+	const { dataDir, databases, host, skip = [] } = options;
+	const location = { dataDir, host, ...(databases && { databases }) };
 	const sinceMs = performance.now();
 	const stored = await findAppData(app, { dataDir, serve: [] });
 	const journals = stored.filter(({ kind }) => kind === 'shared');
@@ -205,10 +223,10 @@ function keptJournals({ crdts }: Head, journals: readonly StoredData[]): readonl
 /** The data directory would reject a server that has lost its databases, so it is only locked then. */
 async function openTarget(
 	app: App,
-	{ dataDir, databases }: CopyOptions,
+	{ dataDir, databases, host }: CopyOptions & OnHost,
 	resources: AsyncDisposableStack,
 ): Promise<AppDatabases> {
-	if (databases === undefined) return resources.use(await openAppDatabases(app, { dataDir }));
+	if (databases === undefined) return resources.use(await openAppDatabases(app, { dataDir, host }));
 	resources.use(await openAppDatabases(app, { dataDir, serve: [] }));
 	const scratch = resources.use(await mkdtempDisposable(join(tmpdir(), 'flotilla-restore-')));
 	return resources.use(await openAppDatabases(app, { dataDir: scratch.path, databases }));

@@ -6,7 +6,12 @@ import { fileURLToPath } from 'node:url';
 import { FlotillaError } from 'flotilla';
 import { cutShortText, searchInterleavings } from '../findings/interleavings.ts';
 import { investigate, unshrunk } from '../findings/investigate.ts';
-import { readRegressions, replayOptionsOf, type SavedRegression } from '../findings/regression.ts';
+import {
+	isSavedFailure,
+	readRegressions,
+	replayOptionsOf,
+	type SavedRegression,
+} from '../findings/regression.ts';
 import { type SeedOptions, withSelectionOf } from '../findings/seeds.ts';
 import type { Failure } from '../kernel/assertions.ts';
 import { limits } from '../limits.ts';
@@ -271,7 +276,7 @@ export class Batch {
 				run,
 				failure,
 			);
-			if (regression?.found?.name === failure.name) finding.hasComeBack = true;
+			if (regression && isSavedFailure(regression, failure)) finding.hasComeBack = true;
 			if (isNew) fresh.push(finding);
 		}
 		// Stuck work is slow to shrink, and a warning of its run often names the cause.
@@ -367,16 +372,22 @@ export class Batch {
 /** Other options of ordinary seeds do not apply: a regression defines its own faults. */
 function replaysOf(
 	simulation: SimulationName,
-	{ replacements, settings }: NonNullable<BatchOptions['options']>,
+	{ replacements, settings, from, encryptionKey }: NonNullable<BatchOptions['options']>,
 ): readonly Task[] {
 	const replacing = { ...(replacements && { replacements }), ...(settings && { settings }) };
+	const snapshot = from && { from, ...(encryptionKey && { encryptionKey }) };
 	const directory = fileURLToPath(new URL('regressions/', simulation.file));
 	try {
 		return readRegressions(directory, simulation.name)
 			.filter((regression) => !isOfAnotherModule(regression, fileURLToPath(simulation.file)))
+			.filter(({ snapshotTakenAt }) => snapshotTakenAt === undefined || snapshot)
 			.map((regression) => ({
 				simulation,
-				options: { ...replacing, ...replayOptionsOf(regression) },
+				options: {
+					...replacing,
+					...(regression.snapshotTakenAt && snapshot),
+					...replayOptionsOf(regression),
+				},
 				regression,
 			}));
 	} catch (error) {

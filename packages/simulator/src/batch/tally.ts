@@ -17,6 +17,7 @@ export class Tally {
 	readonly #hints = new Map<string, Map<string, number>>();
 	readonly #generated = new Set<SimulationName>();
 	readonly #sometimes = new Map<SimulationName, Record<string, number>>();
+	readonly #fromSnapshot = new Set<SimulationName>();
 	readonly #rolled = new Set<SimulationName>();
 
 	add({ simulation, report }: SeedRun): void {
@@ -24,6 +25,7 @@ export class Tally {
 		if (report === undefined) return;
 		this.#events += report.events;
 		this.#virtualMs += report.virtualMs;
+		if (report.snapshotTakenAt !== undefined) this.#fromSnapshot.add(simulation);
 		if (report.rolloutCalls) this.#rolled.add(simulation);
 		const sums = this.#sometimes.get(simulation) ?? {};
 		this.#sometimes.set(simulation, sums);
@@ -61,8 +63,11 @@ export class Tally {
 		const unreached = sorted(this.#coverage.get(simulation) ?? new Map()).filter(
 			({ count }) => count === 0,
 		);
+		// A saved finding has its goal, and the name of a step may contain a value of a snapshot.
+		const isNameSafe = ({ kind }: CoverageItem): boolean =>
+			kind === 'operation' || kind === 'error' || !this.#fromSnapshot.has(simulation);
 		const ofApp = this.#generated.has(simulation)
-			? unreached.filter(({ kind }) => kind !== 'state')
+			? unreached.filter((item) => item.kind !== 'state' && isNameSafe(item))
 			: [];
 		const states = unreached.filter(({ kind }) => kind === 'state');
 		// Alternates between both, so that neither list has to end first.

@@ -27,12 +27,15 @@ export interface OwnEngine {
 export class EmbeddedStorage {
 	readonly #kernel: Kernel;
 	readonly #files = new Map<string, SimulatedSqlite>();
+	readonly #images: ReadonlyMap<string, Uint8Array> | undefined;
 	readonly #random: RandomSource;
 	/** The last process that opened a database. */
 	#user: SimulatedProcess | undefined;
 	#wallMs: () => number = () => 0;
 
-	constructor(kernel: Kernel, machine: string) {
+	/** @param images The initial content of some databases. */
+	constructor(kernel: Kernel, machine: string, images?: ReadonlyMap<string, Uint8Array>) {
+		this.#images = images;
 		this.#kernel = kernel;
 		this.#random = kernel.chance.stream(`embedded databases of ${machine}`);
 	}
@@ -99,7 +102,10 @@ export class EmbeddedStorage {
 
 	#file(name: string): SimulatedSqlite {
 		const surroundings = { wallMs: () => this.#wallMs(), uint32: () => this.#random.uint32() };
-		return this.#files.getOrInsertComputed(name, () => new SimulatedSqlite(surroundings));
+		return this.#files.getOrInsertComputed(
+			name,
+			() => new SimulatedSqlite(surroundings, this.#images?.get(name)),
+		);
 	}
 }
 

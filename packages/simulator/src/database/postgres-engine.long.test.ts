@@ -16,8 +16,7 @@ async function openEmpty(context: TestContext, seed = 1) {
 	const release = (): void => loans.dispose();
 	let nowMs = START_MS;
 	const engine = new PostgresEngine(
-		loan.server,
-		{ dialect: 'postgres' },
+		{ server: loan.server, declaration: { dialect: 'postgres' } },
 		{
 			service: 'shop',
 			random: new Chance(seed).stream('database'),

@@ -29,6 +29,14 @@ const hasAdvisoryLock = sql`select 1 from pg_locks where locktype = 'advisory' a
 /** The first migrations run at the last full hour, when the run began, so that their template also fits a delayed start. */
 const HOUR_MS = 3_600_000;
 
+/** A server for one service. */
+export interface PostgresServer {
+	readonly server: DeterministicPostgres;
+	readonly declaration: DatabaseDeclaration;
+	/** Whether an earlier engine has filled it. Otherwise it must be empty. */
+	readonly isRestored?: boolean;
+}
+
 /**
  * PGlite as the engine of a database machine. A transaction that runs again gets its times, its random values and its
  * numbers of sequences again. Prepared transactions are PostgreSQL's own, with their locks.
@@ -43,23 +51,24 @@ export class PostgresEngine implements DatabaseEngine {
 	/** The transaction that is open in the only session. */
 	#resident: Transaction | undefined;
 	/** Whether nothing has been committed, so that a reset of the server loses nothing. */
-	#isEmpty = true;
+	#isEmpty: boolean;
 	/** Whether the resident transaction runs the first migrations, which later runs can copy. */
 	#isInTemplate = false;
 
-	/** @param server Must be empty, and stays open after `close`. */
+	/** The server stays open after `close`. */
 	constructor(
-		server: DeterministicPostgres,
-		declaration: DatabaseDeclaration,
+		{ server, declaration, isRestored = false }: PostgresServer,
 		surroundings: EngineSurroundings,
 	) {
+		this.#isEmpty = !isRestored;
 		this.#server = server;
 		this.#declaration = declaration;
 		this.#surroundings = surroundings;
 		this.#sequences = new Sequences(server);
 		this.#sideEffects = new SideEffects(server);
 		this.#startAlone(0);
-		this.#setUp();
+		if (isRestored) this.#sideEffects.readCatalog();
+		else this.#setUp();
 	}
 
 	begin(access: Access, isolation: Isolation): EngineTransaction {

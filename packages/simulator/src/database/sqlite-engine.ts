@@ -35,13 +35,15 @@ export class SqliteEngine implements DatabaseEngine {
 	/** The steps of the transactions that have promised to commit on request. */
 	readonly #prepared = new Map<string, readonly Step[]>();
 	/** The number of committed transactions with writes. */
-	#commits = 0;
+	#commits: number;
 	readonly #takenIds = new Map<string, number>();
 	#open: OpenSqlite;
 
-	constructor(surroundings: EngineSurroundings) {
+	/** @param image Its initial content, which counts as the first commit. */
+	constructor(surroundings: EngineSurroundings, image?: Uint8Array) {
 		this.#surroundings = surroundings;
-		this.#sqlite = this.#create();
+		this.#commits = image === undefined ? 0 : 1;
+		this.#sqlite = this.#create(image);
 		this.#open = this.#connect();
 	}
 

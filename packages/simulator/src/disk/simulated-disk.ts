@@ -51,6 +51,16 @@ export class SimulatedDisk {
 		});
 	}
 
+	/** Adds a durable file before the first process starts. */
+	put(path: string, bytes: Uint8Array): void {
+		const file = new StoredFile(this.#files++);
+		file.append(bytes, 0);
+		file.sync(1);
+		this.#names.makeDirectory(dirname(path));
+		this.#names.create(path, file);
+		this.#names.sync(dirname(path));
+	}
+
 	/**
 	 * Completes some pending operations at random, and releases the locks of the process. Without a
 	 * process, only the power is lost.

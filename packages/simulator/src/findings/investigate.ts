@@ -8,6 +8,8 @@ import { quietReplays, withFewFaults, withoutFaults } from './few-faults.ts';
 /** A failure with the smallest known set of faults that causes it. */
 export interface Finding {
 	readonly seed: number;
+	/** Present for a run from a snapshot: the seed that has found it, before shrinking. */
+	readonly firstSeed?: number;
 	readonly failure: Failure;
 	/**
 	 * The ids of the necessary faults, which replay the failure together with the seed. Absent if
@@ -65,6 +67,7 @@ export async function investigate(
 	return {
 		failure: replayed,
 		...shrunk,
+		...(first.snapshotTakenAt !== undefined && { firstSeed: first.seed }),
 		...(calls && { calls }),
 		faults,
 		faultsBefore,
@@ -98,6 +101,7 @@ export function unshrunk(report: Report, failure: Failure): Finding {
 	const { seed, faults } = report;
 	return {
 		seed,
+		...(report.snapshotTakenAt !== undefined && { firstSeed: seed }),
 		failure: sameIn(report, failure) ?? failure,
 		faults,
 		faultsBefore: faults.length,

@@ -3,6 +3,7 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { readTextFile } from 'flotilla/internal';
+import type { Failure } from '../kernel/assertions.ts';
 import { truncated } from '../kernel/truncated.ts';
 import type { FaultSelection } from '../scenario/swarm.ts';
 import type { SimulateOptions } from '../simulation/options.ts';
@@ -35,6 +36,8 @@ export interface Regression {
 	readonly focus?: string;
 	/** The file with the app or the simulation, relative to the parent of the directory. Default: any `*.sim.ts` there. */
 	readonly module?: string;
+	/** The moment of the snapshot from which it started, if that was chosen for the run. Only a run `from` a snapshot replays it. */
+	readonly snapshotTakenAt?: string;
 	/** A description of the finding, for readers of the file. */
 	readonly found: { readonly kind: string; readonly name: string; readonly message: string };
 	/** For a generated workload: the calls to replay. Default: those that the seed generates. */
@@ -48,7 +51,7 @@ export interface SavedRegression extends Regression {
 }
 
 /**
- * Saves a finding. It never replaces a file that replays another run.
+ * Saves a finding. It never replaces a file that replays another run. For a run from a snapshot, it saves only the first seed.
  *
  * @param runOptions The options of its run that differ from those of the simulation.
  * @returns The path of the file.
@@ -56,7 +59,7 @@ export interface SavedRegression extends Regression {
 export function saveRegression(
 	directory: string,
 	simulation: string,
-	finding: Finding,
+	found: Finding,
 	{
 		forMs,
 		faults,
@@ -64,8 +67,13 @@ export function saveRegression(
 		limits,
 		focus,
 		module,
-	}: Pick<Regression, 'forMs' | 'faults' | 'engine' | 'limits' | 'focus' | 'module'> = {},
+		snapshotTakenAt,
+	}: Pick<
+		Regression,
+		'forMs' | 'faults' | 'engine' | 'limits' | 'focus' | 'module' | 'snapshotTakenAt'
+	> = {},
 ): string {
+	const finding = found.firstSeed === undefined ? found : withoutData(found);
 	const { seed, only, calls, failure } = finding;
 	const { kind, name } = failure;
 	const regression: Regression = {
@@ -79,6 +87,7 @@ export function saveRegression(
 		...(focus !== undefined && { focus }),
 		...(engine !== undefined && { engine }),
 		...(module !== undefined && { module }),
+		...(snapshotTakenAt !== undefined && { snapshotTakenAt }),
 		found: { kind, name, message: truncated(failure.message, MESSAGE_MAX) },
 		...(calls !== undefined && { calls }),
 	};
@@ -90,6 +99,29 @@ export function saveRegression(
 	mkdirSync(directory, { recursive: true });
 	writeFileSync(path, text);
 	return path;
+}
+
+/**
+ * Values of a snapshot reach inputs, principals, messages, and the names of steps and of machines, also in forms that no search
+ * would recognise. The seed generates all of them again.
+ */
+function withoutData({ only: _, calls: __, ...finding }: Finding): Finding {
+	const { seed, firstSeed = seed, failure } = finding;
+	const message = 'The run started from a snapshot, so only its replay shows the details.';
+	return {
+		...finding,
+		seed: firstSeed,
+		failure: { ...failure, name: digestOf(failure.name), message },
+	};
+}
+
+/** Whether a failure is the one for which a regression was saved. */
+export function isSavedFailure({ found }: Regression, { name }: Failure): boolean {
+	return found?.name === name || found?.name === digestOf(name);
+}
+
+function digestOf(text: string): string {
+	return createHash('sha256').update(text).digest('hex').slice(0, 6);
 }
 
 /** Two bugs that break one invariant may have the same seed and faults, and differ only in their calls. */
@@ -109,8 +141,7 @@ export function findingFileName(
 ): string {
 	// The slug is cut, and has only letters and digits of ASCII.
 	const identity = [simulation, failure.kind, failure.name, ...only].join('\n');
-	const digest = createHash('sha256').update(identity).digest('hex').slice(0, 6);
-	return `${slug(`${simulation} ${failure.name}`)}-${seed}-${digest}`;
+	return `${slug(`${simulation} ${failure.name}`)}-${seed}-${digestOf(identity)}`;
 }
 
 /**

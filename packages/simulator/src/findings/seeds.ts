@@ -24,6 +24,8 @@ export type SeedOptions = Pick<SimulateOptions, 'seed'> &
 			| 'faults'
 			| 'forMs'
 			| 'rollout'
+			| 'from'
+			| 'encryptionKey'
 			| 'limits'
 		>
 	>;

@@ -85,6 +85,7 @@ function register(subject: Simulation, runs: SimTestRuns): void {
 			throw new Error(printableLines(text));
 		};
 		for (const regression of earlier(regressions, subject.name)) {
+			if (regression.snapshotTakenAt !== undefined && subject.options.from === undefined) continue;
 			const replayed = await replayRegression(subject, regression, common);
 			await check(replayed);
 			const remark = cutShortText(regression.path, replayed.interleavings);

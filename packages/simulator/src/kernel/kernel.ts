@@ -103,6 +103,8 @@ export class Kernel {
 	readonly chance: Chance;
 	readonly trace: Trace;
 	readonly faults: FaultDecisions;
+	/** The wall clock of every machine at the start of a run, before errors of the clock. */
+	startWallMs: number = Date.UTC(2026, 0, 1);
 	/** How far all wall clocks have skipped ahead of virtual time, in milliseconds. */
 	skippedMs = 0;
 	/** Whether monotonic clocks skip too. The time of a replicated database follows those. */

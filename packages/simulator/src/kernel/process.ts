@@ -1,11 +1,6 @@
 import type { RandomSource } from 'flotilla/engine';
 import type { Kernel, SimulatedProcess } from './kernel.ts';
 
-/**
- * The wall clock of every machine at the start of a run, before errors of the clock: 2026-01-01.
- */
-const startOfTimeMs = 1_767_225_600_000;
-
 /** The error of a machine's clock. It stays the same when processes restart. */
 export interface MachineClock {
 	/** How far the wall clock is ahead; negative if it is behind. */
@@ -45,8 +40,8 @@ export class MachineProcess implements SimulatedProcess {
 
 	wallMs(): number {
 		const { offsetMs, drift } = this.#clock;
-		const { nowMs, skippedMs } = this.kernel;
-		return Math.floor(startOfTimeMs + offsetMs + nowMs * (1 + drift)) + skippedMs;
+		const { nowMs, skippedMs, startWallMs } = this.kernel;
+		return Math.floor(startWallMs + offsetMs + nowMs * (1 + drift)) + skippedMs;
 	}
 
 	monotonicMs(): number {

@@ -15,6 +15,7 @@ export interface MachineApp {
 	readonly serve: readonly string[] | undefined;
 	readonly settings: RunOptions['settings'];
 	readonly limits: RunOptions['limits'];
+	readonly encryptionKey: RunOptions['encryptionKey'];
 	readonly rerunTransactions: number;
 	/** Makes the host. It gets the embedded database engine of the process. */
 	readonly hostWith: (engine: OwnEngine) => Host;
@@ -32,7 +33,7 @@ export interface MachineApp {
 }
 
 /** The path of the data directory on every machine. */
-const DATA_DIRECTORY = '/data';
+export const DATA_DIRECTORY = '/data';
 
 /** The last incarnation in this thread. Every process of every run gets its own modules. */
 let lastIncarnation = 0;
@@ -58,7 +59,7 @@ export async function start(app: MachineApp): Promise<Fleet> {
 		transport,
 		broker: app.brokerWith(host),
 		logLevel: 'warn',
-		encryptionKey: 'the key of all simulated machines',
+		encryptionKey: app.encryptionKey ?? 'the key of all simulated machines',
 		rerunTransactions: app.rerunTransactions,
 		...(isStateless && { databases: host.databases }),
 		...(databases && { databases: watchedGroup(databases, app.watchDatabases) }),

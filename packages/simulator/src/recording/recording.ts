@@ -82,6 +82,8 @@ export class Recording {
 	onRunEnd: ((run: HandlerRun) => void) | undefined;
 	/** Also for a workload. Takes each statement of the app that has returned. */
 	onResult: ((statement: RecordedStatement) => void) | undefined;
+	/** The traces that have begun before the run, as in a snapshot. The cause of one of their runs may be unknown. */
+	earlierTraces: ReadonlySet<string> = new Set();
 	/** The subscribing services, by the address of the event. */
 	readonly subscribers: Map<string, Set<string>> = new Map();
 	/** The transactions of `atomic`, by database and id. */
@@ -221,10 +223,9 @@ export class Recording {
 		const actions = this.#causes.get(`${traceId} ${address}`) ?? [];
 		if (actions.length === 0) return undefined;
 		const text = textOf(input);
-		return (
-			actions.findLast((action) => textOf(action.input) === text) ??
-			actions.findLast((action) => !mayBeCompensatedBy(action, input))
-		);
+		const exact = actions.findLast((action) => textOf(action.input) === text);
+		if (exact !== undefined || this.earlierTraces.has(traceId)) return exact;
+		return actions.findLast((action) => !mayBeCompensatedBy(action, input));
 	}
 
 	/** Notes how `work` ends. */

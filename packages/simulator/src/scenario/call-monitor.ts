@@ -47,6 +47,8 @@ interface Question {
  * gets the response to another call or another caller.
  */
 export class CallMonitor {
+	/** Whether commands have responded before the run, as in a snapshot. */
+	hasEarlierResponses = false;
 	readonly #wrong: (message: string) => void;
 	readonly #questions = new Map<string, Question>();
 	readonly #runs = new Map<string, number>();
@@ -201,7 +203,7 @@ export class CallMonitor {
 				return;
 		}
 		// A recorded response outlives the process that gave it.
-		if (kind === 'command' && question.unresolved > 0) return;
+		if (kind === 'command' && (question.unresolved > 0 || this.hasEarlierResponses)) return;
 		const asked = input === undefined ? address : `${address} ${JSON.stringify(input)}`;
 		this.#wrong(`${asked} returned ${text}, which no handler had returned for it`);
 	}

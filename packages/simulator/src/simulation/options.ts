@@ -36,6 +36,13 @@ export interface SimulateOptions {
 	readonly settings?: RunOptions['settings'];
 	/** The limits of every process, as for `run()`. Simulated database servers have small pools and no statement timeout. */
 	readonly limits?: RunOptions['limits'];
+	/**
+	 * The path or the `file:` URL of a snapshot of `flotilla backup`, with at most 100,000 rows and 20 MB. The run starts with its data, its
+	 * waiting work and its time, and never changes the file. It needs `@flotilla/server`, and excludes `replicated`. Default: empty databases.
+	 */
+	readonly from?: string;
+	/** The key with which the stored results of that snapshot were encrypted, as for `run()` but without `file:`. Default: a fixed one. */
+	readonly encryptionKey?: string;
 	/** The share of transactions that run twice on purpose, 0 to 1, as for `run()`. Default: 0.05. */
 	readonly rerunTransactions?: number;
 	/** The number of machines with clients. Default: 2. */
@@ -110,6 +117,8 @@ const NAMES: Readonly<Record<keyof SimulateOptions, true>> = {
 	registry: true,
 	settings: true,
 	limits: true,
+	from: true,
+	encryptionKey: true,
 	clients: true,
 	rerunTransactions: true,
 	faults: true,
@@ -141,6 +150,7 @@ export function checkOptions(options: SimulateOptions): void {
 	}
 	checkReplicated(options);
 	checkEngine(options);
+	checkFrom(options);
 	resolveLimits(options.limits);
 	const { only, drain = 'tick', registry } = options;
 	if (registry !== undefined && registry !== 'database') {
@@ -193,6 +203,17 @@ function checkEngine({ engine = 'sqlite', replicated }: SimulateOptions): void {
 	if (engine === 'postgres' && replicated) {
 		throw new TypeError(
 			"'engine' is 'postgres', but 'replicated' databases are SQLite. Leave out one of the two, or choose other simulations.",
+		);
+	}
+}
+
+function checkFrom({ from, replicated }: SimulateOptions): void {
+	if (from === undefined) return;
+	if (typeof from !== 'string' || from === '')
+		throw new TypeError("'from' is neither the path nor the URL of a snapshot.");
+	if (replicated) {
+		throw new TypeError(
+			"'replicated' databases cannot start 'from' a snapshot. Leave out one of the two, or choose other simulations.",
 		);
 	}
 }

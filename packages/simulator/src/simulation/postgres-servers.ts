@@ -1,15 +1,11 @@
 import type { App } from 'flotilla';
 import type { DatabaseDeclaration } from 'flotilla/engine';
 import { schemaOf } from 'flotilla/internal';
-import type { DatabaseEngine, EngineSurroundings } from '../database/database-engine.ts';
-import { PostgresEngine } from '../database/postgres-engine.ts';
+import type { PostgresServer } from '../database/postgres-engine.ts';
 import type { SimulateOptions } from './options.ts';
 
-/** Opens the engine of each service that runs on PostgreSQL, by its name. */
-export type PostgresEngines = ReadonlyMap<
-	string,
-	(surroundings: EngineSurroundings) => DatabaseEngine
->;
+/** The server of each service that runs on PostgreSQL, by its name. */
+export type PostgresServers = ReadonlyMap<string, PostgresServer>;
 
 /**
  * Borrows a PGlite for each service that runs on PostgreSQL, until the end of a run. Loads nothing if there is none.
@@ -22,13 +18,13 @@ export async function borrowServers(
 	versions: readonly [App, ...App[]],
 	{ replicated, engine }: SimulateOptions,
 	loans: DisposableStack,
-): Promise<PostgresEngines> {
+): Promise<PostgresServers> {
 	if (engine === 'postgres' && hasOnlySqlite(versions)) {
 		throw new TypeError(
 			"'engine' is 'postgres', but no service would run on it: all with a database declare the dialect 'sqlite'. Leave out that option.",
 		);
 	}
-	const engines = new Map<string, (surroundings: EngineSurroundings) => DatabaseEngine>();
+	const servers = new Map<string, PostgresServer>();
 	for (const { contract } of versions[0].services) {
 		const { name } = contract;
 		const declarations = declarationsOf(name, versions);
@@ -48,9 +44,9 @@ export async function borrowServers(
 		const searchPath = declarations.flatMap(({ searchPath = [] }) => searchPath);
 		const declaration: DatabaseDeclaration =
 			schema === undefined ? {} : { dialect: 'postgres', schema, searchPath };
-		engines.set(name, (surroundings) => new PostgresEngine(server, declaration, surroundings));
+		servers.set(name, { server, declaration });
 	}
-	return engines;
+	return servers;
 }
 
 /** Whether a service declares SQLite, and the engine `postgres` would leave none on PostgreSQL. */

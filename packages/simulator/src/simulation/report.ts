@@ -10,6 +10,8 @@ import type { Script } from '../workload/script/script.ts';
 /** The result of one run. */
 export interface Report {
 	readonly seed: number;
+	/** The moment of the snapshot from which it started, in ISO 8601. Its texts may then contain values of that snapshot. */
+	readonly snapshotTakenAt?: string;
 	/**
 	 * A hash over all events, the same for the same seed and the same code: 16 hexadecimal digits.
 	 */

@@ -18,6 +18,7 @@ import {
 import { borrowServers } from './postgres-servers.ts';
 import type { Report } from './report.ts';
 import { SimulatedWorld } from './simulated-world.ts';
+import { startingPointOf } from './starting-point.ts';
 
 /** Runs a seed: prepares a world, drives it to its end, and returns the report; `undefined` if it was interrupted. */
 export async function runOnce(
@@ -32,12 +33,14 @@ export async function runOnce(
 	checkInstances(inspected, options);
 	checkFocus(inspected, options);
 	using loans = new DisposableStack();
-	const postgres = await borrowServers(versions, options, loans);
+	const startingPoint = await startingPointOf(versions, options);
+	const postgres = startingPoint?.servers ?? (await borrowServers(versions, options, loans));
 	await clearPlatformCaches(load);
 	const startedMs = performance.now();
 	const only = options.only === undefined ? undefined : new Set(options.only);
 	const weights = drawSwarm(new Chance(seed), faults, options.focus);
 	const kernel = new Kernel({ seed, weights, selected: selectFaults(faults), only, entries });
+	if (startingPoint) kernel.startWallMs = Date.parse(startingPoint.takenAt);
 	const world = new SimulatedWorld({
 		kernel,
 		app: inspected,
@@ -47,6 +50,7 @@ export async function runOnce(
 		options,
 		scenario,
 		postgres,
+		startingPoint,
 	});
 	world.start();
 	const drain: DriveOptions = options.drain === undefined ? {} : { drain: options.drain };
@@ -63,6 +67,7 @@ export async function runOnce(
 	const { trace, nowMs } = kernel;
 	return {
 		seed,
+		...(startingPoint && { snapshotTakenAt: startingPoint.takenAt }),
 		traceHash: trace.hash,
 		checkpoints: trace.checkpoints,
 		...world.conclude(),

@@ -15,6 +15,7 @@ import { cryptographyOf } from '../cryptography/simulated-cryptography.ts';
 import { Copies } from '../database/copies.ts';
 import { DatabaseMachine } from '../database/database-machine.ts';
 import { EmbeddedStorage, type OwnEngine } from '../database/embedded-storage.ts';
+import { PostgresEngine } from '../database/postgres-engine.ts';
 import { SimulatedConnection } from '../database/simulated-connection.ts';
 import { SqliteEngine } from '../database/sqlite-engine.ts';
 import { SimulatedDisk } from '../disk/simulated-disk.ts';
@@ -23,10 +24,12 @@ import type { Death, Kernel, SimulatedProcess } from '../kernel/kernel.ts';
 import { faultPointsOf } from '../machine/host.ts';
 import type { LogBook } from '../machine/logs.ts';
 import type { Role } from '../machine/machine.ts';
+import { DATA_DIRECTORY } from '../machine/machine-app.ts';
 import type { SimulatedNetwork } from '../network/simulated-network.ts';
 import { recordedDatabases } from '../recording/recorded-database.ts';
 import type { Recording } from '../recording/recording.ts';
-import type { PostgresEngines } from './postgres-servers.ts';
+import type { RestoredFiles } from '../snapshot/restore-files.ts';
+import type { PostgresServers } from './postgres-servers.ts';
 
 export interface SimulatedHardwareOptions {
 	readonly kernel: Kernel;
@@ -36,7 +39,9 @@ export interface SimulatedHardwareOptions {
 	/** Whether databases are embedded in the processes instead of running on separate machines. */
 	readonly embedded: boolean;
 	/** These databases are never embedded. */
-	readonly postgres: PostgresEngines;
+	readonly postgres: PostgresServers;
+	/** The initial content of the other ones, and the journals of CRDTs. */
+	readonly restored: RestoredFiles | undefined;
 	/** Whether embedded databases of one name are copies of each other. */
 	readonly replicated: boolean;
 	/** Ends a process after a disk failure, or causes a power loss of its machine. */
@@ -145,20 +150,31 @@ export class SimulatedHardware {
 
 	/** Adds the database of a service. Returns its machine, unless it is embedded. */
 	addDatabase(service: string): DatabaseMachine | undefined {
-		const { kernel, network, embedded, postgres, recording } = this.#options;
+		const { kernel, network, embedded, postgres, restored, recording } = this.#options;
 		this.#services.add(service);
 		if (embedded && !postgres.has(service)) return undefined;
-		const openEngine = postgres.get(service) ?? ((surroundings) => new SqliteEngine(surroundings));
+		const ofPostgres = postgres.get(service);
 		const server = new DatabaseMachine({
 			kernel,
 			network,
 			service,
-			openEngine,
+			openEngine: (surroundings) =>
+				ofPostgres === undefined
+					? new SqliteEngine(surroundings, restored?.images.get(service))
+					: new PostgresEngine(ofPostgres, surroundings),
 			onStatement: (statement, changes) => recording.serverRan(statement, changes),
 		});
 		this.#servers.set(service, server);
 		server.onCommit((statements) => recording.serverCommitted(statements));
 		return server;
+	}
+
+	/** Gives a machine the restored CRDTs of its services. @param serve All if `undefined`. */
+	addJournals(machine: string, serve: readonly string[] | undefined): void {
+		for (const [service, journal] of this.#options.restored?.journals ?? []) {
+			if (serve?.includes(service) ?? true)
+				this.#disk(machine).put(`${DATA_DIRECTORY}/${service}.shared`, journal);
+		}
 	}
 
 	onCommit(service: string, listener: () => void): void {
@@ -223,7 +239,7 @@ export class SimulatedHardware {
 	#storage(machine: string): EmbeddedStorage {
 		return this.#storages.getOrInsertComputed(
 			machine,
-			() => new EmbeddedStorage(this.#options.kernel, machine),
+			() => new EmbeddedStorage(this.#options.kernel, machine, this.#options.restored?.images),
 		);
 	}
 

@@ -49,13 +49,14 @@ import { invalidSettingsText } from './invalid-settings.ts';
 import { NewEvents } from './new-events.ts';
 import { Observer } from './observer.ts';
 import { defaults, type SimulateOptions } from './options.ts';
-import type { PostgresEngines } from './postgres-servers.ts';
+import type { PostgresServers } from './postgres-servers.ts';
 import { readRows } from './read-rows.ts';
 import type { Report } from './report.ts';
 import { rollOut } from './rollout.ts';
 import { RunPhases } from './run-phases.ts';
 import { requireArgument, requireMachineLists } from './scenario-arguments.ts';
 import { SimulatedHardware } from './simulated-hardware.ts';
+import type { StartingPoint } from './starting-point.ts';
 
 export interface WorldParts {
 	readonly kernel: Kernel;
@@ -67,7 +68,9 @@ export interface WorldParts {
 	readonly load: LoadOptions;
 	readonly options: SimulateOptions;
 	readonly scenario: Scenario;
-	readonly postgres: PostgresEngines;
+	readonly postgres: PostgresServers;
+	/** Absent if the databases start empty. */
+	readonly startingPoint: StartingPoint | undefined;
 }
 
 /** The port of every instance. Each is on a separate machine. */
@@ -168,12 +171,15 @@ export class SimulatedWorld implements World {
 		this.#monitor = new CallMonitor(parts.app, (message) =>
 			this.fail('always', 'a response belongs to its request', message),
 		);
+		this.#monitor.hasEarlierResponses = parts.startingPoint !== undefined;
 		this.#newEvents = new NewEvents(parts.app);
 		const rows = (service: string, statement: SqlStatement) =>
 			this.#hardware.rows(service, statement);
 		const appUrlOf = (machine: string) => this.#urlFor(machine);
 		const appUrls = [parts.urls.old, parts.urls.new];
 		this.#observer = new Observer({ kernel, app: parts.app, options, appUrls, appUrlOf, rows });
+		if (parts.startingPoint)
+			this.#observer.recording.earlierTraces = parts.startingPoint.data.traces;
 		this.#log.onRecord = (record) => this.#observer.recording.logged(record);
 		const replicated = Boolean(options.replicated);
 		kernel.skipsMonotonic = replicated;
@@ -186,6 +192,7 @@ export class SimulatedWorld implements World {
 			embedded,
 			replicated,
 			postgres: parts.postgres,
+			restored: parts.startingPoint,
 			fail: (process, how) => this.#machines.fail(process, how),
 			onHandlerError: (process, handler, error) => this.#checkHandler(process, handler, error),
 		});
@@ -222,6 +229,7 @@ export class SimulatedWorld implements World {
 			);
 		}
 		for (const [name, serve] of this.#places()) {
+			this.#hardware.addJournals(name, serve);
 			this.#addMachine(name, 'instance', serve);
 		}
 		for (let number = 1; number <= (options.clients ?? defaults.clients); number++) {
@@ -268,6 +276,7 @@ export class SimulatedWorld implements World {
 			serve,
 			settings: options.settings,
 			limits: options.limits,
+			encryptionKey: options.encryptionKey,
 			rerunTransactions: options.rerunTransactions ?? defaults.rerunTransactions,
 			isStateless: role === 'client' || options.instances !== 'one process',
 			group: options.replicated && role === 'instance' ? this.#groupOf(machine, serve) : undefined,
@@ -410,6 +419,7 @@ export class SimulatedWorld implements World {
 			app,
 			recording: observer.recording,
 			earlier: this.#monitor.exchanges,
+			stored: this.#parts.startingPoint?.data,
 			focus: options.focus,
 			calls: options.calls,
 			skippedMs: () => this.#kernel.skippedMs,

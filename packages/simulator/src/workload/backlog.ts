@@ -13,7 +13,15 @@ import {
 } from 'flotilla/admin';
 import { messageOf } from '../kernel/assertions.ts';
 import { withCallingSagas } from './calling-sagas.ts';
-import { type DueWork, dueEvents, dueJobs, dueSagas, isInDoubt, isSchedule } from './due-work.ts';
+import {
+	type DueWork,
+	dueEvents,
+	dueJobs,
+	dueSagas,
+	hadFailedBefore,
+	isInDoubt,
+	isSchedule,
+} from './due-work.ts';
 import type { WorkloadWorld } from './workload-world.ts';
 
 /** The work that an app has yet to do. */
@@ -64,7 +72,11 @@ export async function backlogOf(host: WorkloadWorld): Promise<Backlog> {
 	const nowMs = Date.now();
 	const waiting = sagas.filter((saga) => isWaiting(saga, nowMs));
 	const excused = sagas.filter(
-		(saga) => waiting.includes(saga) || untested.has(saga.command) || isInDoubt(saga),
+		(saga) =>
+			waiting.includes(saga) ||
+			untested.has(saga.command) ||
+			isInDoubt(saga) ||
+			hadFailedBefore(saga, host),
 	);
 	const blocked = withCallingSagas(excused, sagas, recording);
 	const ready = sagas.filter((saga) => !blocked.includes(saga));

@@ -36,14 +36,17 @@ const THROTTLED_PERIODS = { job: 0.5, queue: 5 };
 
 export function dueEvents(
 	readers: readonly (ReaderStatus & { readonly service: string })[],
-	{ untested, recording }: WorkloadWorld,
+	{ app, stored, untested, recording }: WorkloadWorld,
 ): readonly DueWork[] {
+	// A snapshot also has the cursors of services that have been removed, or that belong to other apps.
+	const isAbsent = (reader: string): boolean =>
+		stored !== undefined && !app.services.some(({ contract }) => contract.name === reader);
 	return readers.flatMap(({ service, reader, waiting, failedKeys, backloggedKeys }) => {
 		const size = waiting + failedKeys + backloggedKeys;
 		// An event may carry a guessed response to a subscriber.
 		const isOwn = (event: string) =>
 			event.startsWith(`${service}@`) && recording.subscribers.get(event)?.has(reader);
-		if (size === 0 || untested.values().some(isOwn)) return [];
+		if (size === 0 || isAbsent(reader) || untested.values().some(isOwn)) return [];
 		const text = `${reader} has events of ${service} to process`;
 		return { id: text, text, size, handler: reader };
 	});
@@ -83,6 +86,7 @@ export function dueJobs(
 	const isExcused = (job: JobSummary): boolean =>
 		untested.has(job.command) ||
 		isInDoubt(job) ||
+		hadFailedBefore(job, host) ||
 		(job.state === 'failed' && hasFailedByFault(job, host)) ||
 		(throttled.has(job.command) && isQueued(job)) ||
 		(job.state !== 'failed' && isAmong(job, calling)) ||
@@ -104,6 +108,14 @@ export function dueJobs(
 /** Whether work has lost the response to a command that it must not send again. It then waits for an operator, as intended. */
 export function isInDoubt({ state, error }: JobSummary | SagaSummary): boolean {
 	return state === 'failed' && /FLOTILLA_EXTERNAL_IN_DOUBT|FLOTILLA_EXTERNAL_FAILED/.test(error);
+}
+
+/** Whether work was already waiting for an operator in the snapshot from which the run has started. */
+export function hadFailedBefore(
+	{ id, state }: JobSummary | SagaSummary,
+	{ stored }: WorkloadWorld,
+): boolean {
+	return state === 'failed' && stored?.failedWork.has(id) === true;
 }
 
 /** Whether a fault may have ended the last attempt that the policy of a job allows. It then waits for an operator, as intended. */

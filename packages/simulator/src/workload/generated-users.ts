@@ -74,6 +74,7 @@ export class GeneratedUsers implements Users {
 		);
 		await this.#traffic.callEach([...registering, ...registering, ...registering]);
 		await this.#traffic.callEach(queries);
+		for (const plan of this.#planner.aboutStoredRows()) await this.#traffic.sendAll([plan]);
 	}
 
 	/** Users prefer commands, so in a large app few queries meet an id that exists. */

@@ -10,6 +10,7 @@ import {
 	type Field,
 	isKey,
 	type Match,
+	namesPerson,
 	supplies,
 	thingOf,
 	topicOf,
@@ -76,8 +77,6 @@ const LOOKED_UP = 8;
 /** The name of a field that should differ from what is known. */
 const CHANGED = /^(?:new|to|target|destination)[A-Z_]/;
 const CONFIRMATION = /^(?:confirm(?:ation)?|repeat)(?:_|(?![a-z]))|(?:_c|C)onfirm(?:ation)?$/;
-const PERSON =
-	/user|customer|member|owner|subject|employee|person|author|assignee|invitee|manager|by$/i;
 
 /** Returns the string of the sibling that a field repeats, as `confirmPassword` does `password`, if its schema allows that. */
 function repeatedBy(
@@ -329,8 +328,8 @@ function anchorWeightOf(
 
 function subjectWeightOf(field: Field, subjects: readonly string[], { wouldFind }: Draft): number {
 	if (subjects.length === 0) return 0;
-	const namesPerson = PERSON.test(field.name) || subjects.some((one) => wouldFind(field, one));
-	return namesPerson ? 6 : 0.1 * Number(isKey(field.name));
+	const isPerson = namesPerson(field.name) || subjects.some((one) => wouldFind(field, one));
+	return isPerson ? 6 : 0.1 * Number(isKey(field.name));
 }
 
 /** The remembered values for a field: by their names, and those that only its lookups suggest. */

@@ -128,6 +128,15 @@ export class Memory {
 		return added.findLast(({ fields }) => fields.keys().some(isKey)) ?? own;
 	}
 
+	/** Takes rows that no call has shown, and returns their entities. */
+	addStored(rows: readonly Entity[]): readonly Entity[] {
+		const added = rows.map(({ fields, ...common }) =>
+			this.#addObject(Object.fromEntries(fields), common),
+		);
+		this.sources.add(undefined, added);
+		return added;
+	}
+
 	#succeeded(operation: Operation, input: unknown): void {
 		const ids = this.ids.ofInput(operation, input);
 		const only = ids.length === 1 ? ids[0] : undefined;

@@ -111,6 +111,13 @@ export function isKey(name: string): boolean {
 	return meaningOf(name).isKey;
 }
 
+const PERSON =
+	/user|customer|member|owner|subject|employee|person|author|assignee|invitee|manager|by$/i;
+
+export function namesPerson(name: string): boolean {
+	return PERSON.test(name);
+}
+
 /** How likely a value of the field `known` is right for the field `wanted`, by their names: 0 to 10. */
 export function affinityOf(wanted: Field, known: Field): number {
 	const [left, right] = [thingOf(wanted), thingOf(known)];

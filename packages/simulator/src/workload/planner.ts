@@ -22,6 +22,7 @@ import { Permissions } from './permissions.ts';
 import { Principals, registersUsers } from './principals.ts';
 import type { Roles } from './sources.ts';
 import { unrequestedChanges } from './state-changes.ts';
+import { type StoredEntities, storedEntitiesOf } from './stored-entities.ts';
 import { problemOf, shortNameOf, type Target } from './targets.ts';
 import { isBeginning, type Transition, Transitions } from './transitions.ts';
 import { UniqueFields } from './unique-fields.ts';
@@ -75,6 +76,8 @@ export class Planner {
 	readonly #aliases: Aliases;
 	/** The successful calls, of which the memory is made. */
 	readonly #exchanges: Exchange[];
+	readonly #stored: StoredEntities | undefined;
+	#storedEntities: readonly Entity[] = [];
 	#memory!: Memory;
 	readonly #permissions: Permissions;
 	readonly #transitions = new Transitions();
@@ -112,7 +115,11 @@ export class Planner {
 			part === undefined
 				? new Inputs(choices, choices.pick([0.3, 1]))
 				: new Inputs(choices, 4, focused);
-		this.#principals = new Principals(choices, options.principals, host.usesTenants());
+		this.#stored = host.stored && storedEntitiesOf(host.stored, choices, options.principals);
+		this.#principals = new Principals(choices, options.principals, {
+			usesTenants: host.usesTenants(),
+			stored: this.#stored,
+		});
 		this.#endingShare = choices.pick(ENDING_SHARES);
 		const weightOf = ({ operation: { kind, address } }: Target): number =>
 			(kind === 'command' ? 3 : 0.7) *
@@ -127,6 +134,7 @@ export class Planner {
 		const operations = this.#targets.map(({ operation }) => operation);
 		this.#memory = new Memory(operations, this.#aliases.names);
 		this.#moves = new Moves(this.#targets, this.#memory, this.#transitions);
+		this.#storedEntities = this.#memory.addStored(this.#stored?.entities ?? []);
 		for (const exchange of this.#exchanges) this.#memory.add(exchange);
 	}
 
@@ -200,6 +208,17 @@ export class Planner {
 	/** Often chooses a command for a known id, at a stage where little is known about it. */
 	exploration(): Move | undefined {
 		return this.#choices.chance(EXPLORING_SHARE) ? this.#oneOf(this.#moves.open()) : undefined;
+	}
+
+	/** For each row from a snapshot, one query and one command about it. Otherwise new data would soon take all calls. */
+	aboutStoredRows(): readonly Plan[] {
+		return this.#storedEntities.flatMap((entity) => {
+			const fitting = this.#targets.filter((target) => this.#moves.fits({ target, entity }));
+			const byKind = Map.groupBy(fitting, ({ operation }) => operation.kind);
+			return [...byKind.values()].flatMap(
+				(some) => this.plan(this.#choices.pick(some), entity) ?? [],
+			);
+		});
 	}
 
 	/** For each query that has never succeeded, a call about the newest entity that fits it. */

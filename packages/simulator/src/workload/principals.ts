@@ -3,6 +3,7 @@ import type { Operation } from 'flotilla/internal';
 import { scopesOf } from 'flotilla/internal';
 import type { Choices } from './choices.ts';
 import type { Entity } from './entity.ts';
+import type { StoredEntities } from './stored-entities.ts';
 
 const SUBJECTS = ['ada', 'grace', 'edsger'];
 const TENANTS = ['tenant-1', 'tenant-2'] as const;
@@ -27,15 +28,29 @@ export class Principals {
 	/** Those of the callers that it makes up. */
 	readonly #tenants: readonly (string | undefined)[];
 	readonly #registered: string[] = [];
+	readonly #stored: StoredEntities | undefined;
 
-	constructor(choices: Choices, given: readonly Principal[] | undefined, usesTenants: boolean) {
+	constructor(
+		choices: Choices,
+		given: readonly Principal[] | undefined,
+		{
+			usesTenants,
+			stored,
+		}: { readonly usesTenants: boolean; readonly stored: StoredEntities | undefined },
+	) {
 		this.#choices = choices;
 		this.#given = given;
-		this.#tenants = usesTenants ? TENANTS : [undefined];
+		this.#stored = stored;
+		const known = stored?.tenants ?? [];
+		const hasTenants = usesTenants || known.length > 0;
+		this.#tenants = hasTenants ? [...known, ...TENANTS].slice(0, TENANTS.length) : [undefined];
 	}
 
 	get subjects(): readonly string[] {
 		if (this.#given !== undefined) return this.#given.map(({ subject }) => subject);
+		const owners = this.#stored?.subjects ?? [];
+		if (owners.length > 0)
+			return [...new Set([...owners, ...this.#registered, ...SUBJECTS])].slice(0, SUBJECTS.length);
 		return this.#registered.length > 0 ? this.#registered : SUBJECTS;
 	}
 
@@ -103,7 +118,8 @@ export class Principals {
 	}
 
 	#madeUp(tenant: string | undefined, scopes: readonly string[]): readonly Principal[] {
-		const common = { issuer: 'simulator', ...(tenant !== undefined && { tenant }), scopes };
+		const issuer = this.#stored?.issuer ?? 'simulator';
+		const common = { issuer, ...(tenant !== undefined && { tenant }), scopes };
 		return this.subjects.map((subject) => ({ subject, ...common }));
 	}
 

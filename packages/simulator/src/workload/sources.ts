@@ -5,7 +5,8 @@ import { type Field, isKey } from './names.ts';
 
 /** The first call that had an id, in its input or its response. */
 export interface Source {
-	readonly operation: Operation;
+	/** Absent for a row of a snapshot. */
+	readonly operation: Operation | undefined;
 	readonly entity: Entity;
 }
 
@@ -29,7 +30,7 @@ export class Sources {
 	}
 
 	/** Takes the entities that a successful call has added to the memory. */
-	add(operation: Operation, entities: readonly Entity[]): void {
+	add(operation: Operation | undefined, entities: readonly Entity[]): void {
 		for (const entity of entities) {
 			for (const id of this.#ids.ofEntity(entity).values())
 				this.#byId.getOrInsertComputed(id, () => ({ operation, entity }));
@@ -42,7 +43,8 @@ export class Sources {
 			.ofInput(operation, input)
 			.flatMap((id) => this.#byId.get(id) ?? [])
 			.filter(
-				(source) => source.operation.kind === 'command' && source.operation.auth === operation.auth,
+				(source) =>
+					source.operation?.kind === 'command' && source.operation.auth === operation.auth,
 			)
 			.some(({ entity }) => entity.principal?.subject === subject);
 	}
@@ -54,7 +56,7 @@ export class Sources {
 			const source = this.#byId.get(id);
 			const isSubject = subjects.includes(id);
 			const creator =
-				source?.operation.kind === 'command' ? source.entity.principal?.subject : undefined;
+				source?.operation?.kind === 'query' ? undefined : source?.entity.principal?.subject;
 			const subject = isSubject ? id : creator;
 			if (subject !== undefined) roles.set(path.join('.'), subject);
 			if (isSubject || source === undefined || path.length > ROLE_DEPTH) return;

@@ -5,6 +5,7 @@ import type { Recording } from '../recording/recording.ts';
 import type { HandlerRun } from '../recording/records.ts';
 import type { Exchange } from '../scenario/call-monitor.ts';
 import type { World } from '../scenario/scenario.ts';
+import type { StoredData } from '../snapshot/stored-data.ts';
 import type { Clues } from '../story/causes.ts';
 import type { ScriptedCall } from './script/script.ts';
 
@@ -15,6 +16,8 @@ export interface WorkloadWorld {
 	readonly recording: Recording;
 	/** The calls that the scenario has made before. */
 	readonly earlier: readonly Exchange[];
+	/** The content of the snapshot from which the run has started. */
+	readonly stored: StoredData | undefined;
 	/** See `SimulateOptions.focus`. */
 	readonly focus: string | undefined;
 	/** See `SimulateOptions.calls`. */

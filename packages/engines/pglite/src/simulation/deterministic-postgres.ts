@@ -52,7 +52,7 @@ export class DeterministicPostgres {
 	readonly #sandbox: Sandbox;
 	readonly #lockWaits: LockWaits;
 	readonly #seedGenerators: () => void;
-	readonly #restore: () => void;
+	#restore: () => void;
 	#session: SynchronousSession;
 	#texts = new StatementTexts();
 	#name = '';
@@ -160,7 +160,16 @@ export class DeterministicPostgres {
 		return resultOf(this.#request(text, () => this.#session.execute(unprepared(text), [])));
 	}
 
-	/** Returns to the state after the start. Returns `false` if it cannot, and must not be used again. */
+	/** Makes `reset` return to the present state. No transaction may be open. */
+	keepState(): void {
+		this.script('deallocate all');
+		this.#restore = this.#save();
+		this.#session = this.#newSession();
+		this.#texts = new StatementTexts();
+		this.#template = undefined;
+	}
+
+	/** Returns to the state after the start, or after `keepState`. Returns `false` if it cannot, and must not be used again. */
 	reset(): boolean {
 		if (this.#sandbox.hasNewLibrary) return false;
 		this.#restore();

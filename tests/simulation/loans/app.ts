@@ -1,0 +1,3 @@
+import { library } from './services.ts';
+
+export default library();

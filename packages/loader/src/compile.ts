@@ -36,7 +36,8 @@ export function compile(urlWithQuery: string, source: string, mustBeModule = fal
 	if (!compilerOptionsOf(url).verbatimModuleSyntax) code = withoutTypeExports(url, translation);
 	if (!isCommonJs) code = withCommonJsNames(code, outline.commonJsNames);
 	if (!isCommonJs) rememberLoaded({ url, code, map });
-	if (map === undefined) return { code, isCommonJs, isOnlyStripped: code === translation.code };
+	const isOnlyStripped = code === translation.code && !url.endsWith('.tsx');
+	if (map === undefined) return { code, isCommonJs, isOnlyStripped };
 	enableSourceMaps(url);
 	const comment = `//# sourceMappingURL=data:application/json;base64,${Buffer.from(map).toString('base64')}`;
 	return { code: `${code}\n${comment}`, map, isCommonJs, isOnlyStripped: false };

@@ -30,10 +30,10 @@ const REMEDIES: readonly (readonly [problem: RegExp, remedy: string])[] = [
 		'`accessor` fields are not supported: write a plain field, or a getter and a setter.',
 	],
 	[
-		/Unknown file extension "\.[jt]sx"/,
-		'.tsx and .jsx are not supported: name a file without JSX .ts, or compile it first.',
+		/Unknown file extension "\.jsx"/,
+		'.jsx is not supported: name the file .tsx, or compile it first.',
 	],
-	[/Unknown file extension/, 'Only TypeScript without JSX, JavaScript and JSON can be imported.'],
+	[/Unknown file extension/, 'Only TypeScript, JavaScript and JSON can be imported.'],
 	[
 		/is not defined in ES module scope|(?:module|exports) is not defined\n/,
 		'This is an ES module: use `import` and `export`.',

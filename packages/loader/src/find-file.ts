@@ -5,7 +5,7 @@ import { isFile } from './files.ts';
 import { consultedPaths } from './sources.ts';
 import { type CompilerOptions, compilerOptionsOf } from './tsconfig.ts';
 
-/** JSX cannot be loaded. Finding it lets the error say so. */
+/** A .jsx file cannot be loaded. Finding it lets the error say so. */
 const EXTENSIONS = ['.ts', '.tsx', '.js', '.jsx'];
 
 /** Returns the files that the path of an import may mean, in the order in which they count. */
@@ -28,9 +28,10 @@ export function findFile(paths: readonly string[]): string | undefined {
  */
 export function sourceOf(path: string, importer?: string): string {
 	if (!/\.[mc]?js$/.test(path) || path.split(sep).includes('node_modules')) return path;
-	const source = path.replace(/js$/, 'ts');
-	consultedPaths.publish(source);
-	return source !== importer && isFile(source) ? source : path;
+	const sources = spellingsOf(path).slice(1);
+	for (const source of sources) consultedPaths.publish(source);
+	const source = sources.find(isFile);
+	return source === undefined || source === importer ? path : source;
 }
 
 /** Returns the first existing declaration file that one of the paths means. */

@@ -10,7 +10,7 @@ const checkout = import.meta.url.endsWith('.ts')
 
 /** Whether a URL names a TypeScript file that may be an ES module. */
 export function isTypeScript(url: string): boolean {
-	return /^file:[^?#]*\.m?ts(?:[?#]|$)/.test(url);
+	return /^file:[^?#]*\.(?:m?ts|tsx)(?:[?#]|$)/.test(url);
 }
 
 export function isInstalled(url: string): boolean {

@@ -1,6 +1,7 @@
 import { createRequire, stripTypeScriptTypes } from 'node:module';
 import { cached } from './cache.ts';
 import { withAssignedFields, withImportedEnumValues } from './corrections.ts';
+import { type JsxOptions, jsxOptionsOf, withFactories, withoutJsx } from './jsx.ts';
 import { withMergedDeclarations } from './merged-declarations.ts';
 import { type Outline, outlineOf } from './outline.ts';
 import { placed } from './placed-error.ts';
@@ -17,6 +18,8 @@ export interface Translation {
 interface TransformOptions {
 	readonly verbatimModuleSyntax: boolean;
 	readonly nativeClassProperties: boolean;
+	/** Present for a `.tsx` module. */
+	readonly jsx: JsxOptions | undefined;
 }
 
 /** An error of amaro. */
@@ -25,7 +28,7 @@ interface Diagnostic {
 	readonly startLine?: number;
 }
 
-/** Part of the key of cached translations. Raise it when they change, also by a new version of amaro. */
+/** Part of the key of cached translations. Raise it when they change, also by a new version of amaro or sucrase. */
 const VERSION = 9;
 
 /**
@@ -35,10 +38,12 @@ const VERSION = 9;
  * @throws {SyntaxError} With its place: see `placed`.
  */
 export function translate(url: string, source: string): Translation {
-	const { verbatimModuleSyntax, useDefineForClassFields, target } = compilerOptionsOf(url);
+	const compilerOptions = compilerOptionsOf(url);
+	const { verbatimModuleSyntax, useDefineForClassFields, target } = compilerOptions;
 	const options: TransformOptions = {
 		verbatimModuleSyntax: verbatimModuleSyntax === true,
 		nativeClassProperties: useDefineForClassFields ?? !/^es(?:.|201.|202[01])$/i.test(target ?? ''),
+		jsx: jsxOptionsOf(url, source, compilerOptions),
 	};
 	const input = JSON.stringify([VERSION, options, source]);
 	return cached(url, { input, compute: () => translated(url, source, options) });
@@ -46,7 +51,7 @@ export function translate(url: string, source: string): Translation {
 
 /** Prefers the stripped code, which needs no source map. */
 function translated(url: string, source: string, options: TransformOptions): Translation {
-	const plain = stripped(source);
+	const plain = stripped(url, source, options);
 	if (plain === undefined) return transformed(url, source, options);
 	const mayLoseLinks = !options.verbatimModuleSyntax && plain.outline.mayLinkTypes;
 	if (!mayLoseLinks && !mayAssignFields(plain.code, options)) return plain;
@@ -60,10 +65,13 @@ function mayAssignFields(code: string, { nativeClassProperties }: TransformOptio
 	return !nativeClassProperties && /\bclass\b/.test(code);
 }
 
-function stripped(source: string): Translation | undefined {
+function stripped(url: string, source: string, options: TransformOptions): Translation | undefined {
 	let code: string;
 	try {
-		code = stripTypes(source);
+		// Node's own function knows no JSX.
+		code = options.jsx
+			? byAmaro(url, source, { ...options, mode: 'strip-only' }).code
+			: stripTypes(source);
 	} catch {
 		// The transform accepts more, and names the line of an error.
 		return undefined;
@@ -94,7 +102,8 @@ function transformed(
 }
 
 function transformMerged(url: string, source: string, options: TransformOptions) {
-	const transform = (text: string) => transformByAmaro(url, text, options);
+	const transform = (text: string) =>
+		byAmaro(url, withFactories(text, options.jsx), { ...options, mode: 'transform' });
 	const plain = transform(source);
 	try {
 		const merged = withMergedDeclarations(source, (block) => transform(block).code);
@@ -105,12 +114,24 @@ function transformMerged(url: string, source: string, options: TransformOptions)
 	}
 }
 
-function transformByAmaro(url: string, source: string, transform: TransformOptions) {
+function byAmaro(
+	url: string,
+	source: string,
+	{ mode, jsx, ...transform }: TransformOptions & { readonly mode: 'strip-only' | 'transform' },
+): { readonly code: string; readonly map?: string } {
 	// Node's own parser as a package: Node 26 no longer offers its transform. It takes 60 ms to load.
 	const amaro: typeof import('amaro') = createRequire(import.meta.url)('amaro');
+	// It parses JSX, but leaves it in the code.
+	const options = {
+		mode,
+		filename: url,
+		sourceMap: true,
+		transform,
+		...(jsx && { parser: { tsx: true } }),
+	};
 	try {
-		const options = { mode: 'transform', filename: url, sourceMap: true, transform } as const;
-		return amaro.transformSync(source, options);
+		const output = amaro.transformSync(source, options);
+		return jsx ? { ...output, code: withoutJsx(url, output.code, jsx) } : output;
 	} catch (error) {
 		const { message, startLine } = error as Diagnostic;
 		throw startLine === undefined ? error : placed(new SyntaxError(message), url, startLine);

@@ -14,6 +14,11 @@ export interface CompilerOptions {
 	readonly paths?: Readonly<Record<string, readonly string[]>>;
 	/** The directory of the file that has `paths`. They are relative to it unless there is a `baseUrl`. */
 	readonly pathsDirectory?: string;
+	readonly jsx?: string;
+	readonly jsxFactory?: string;
+	readonly jsxFragmentFactory?: string;
+	readonly jsxImportSource?: string;
+	readonly reactNamespace?: string;
 	readonly target?: string;
 	readonly useDefineForClassFields?: boolean;
 	readonly verbatimModuleSyntax?: boolean;
@@ -32,6 +37,14 @@ interface Project {
 }
 
 const FILE_LISTS = ['files', 'include', 'exclude'] as const;
+
+const JSX_OPTIONS = [
+	'jsx',
+	'jsxFactory',
+	'jsxFragmentFactory',
+	'jsxImportSource',
+	'reactNamespace',
+] as const;
 
 /** The permission bits that let others than its owner create files in a directory. */
 const WRITABLE_BY_OTHERS = 0o022;
@@ -160,6 +173,10 @@ function mistypedOption(tsconfig: Tsconfig): readonly [string, string] | undefin
 	if (typeof (baseUrl ?? '') !== 'string') return ['baseUrl', 'a path'];
 	if (!Object.values(paths ?? {}).every(areTexts))
 		return ['paths', 'an object of lists, such as { "@/*": ["./src/*"] }'];
+	const jsx = JSX_OPTIONS.find(
+		(name) => typeof (tsconfig.compilerOptions?.[name] ?? '') !== 'string',
+	);
+	if (jsx !== undefined) return [jsx, 'a string'];
 	const list = FILE_LISTS.find((name) => !areTexts(tsconfig[name] ?? []));
 	if (list !== undefined) return [list, 'a list of paths'];
 	if (!Array.isArray(references) || !areTexts(references.map((one) => one?.path)))

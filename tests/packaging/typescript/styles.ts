@@ -8,6 +8,12 @@ const from = (specifier: string): string => `export { default } from '${specifie
 const check = (condition: string): string => `\nexport default ${condition} ? 'ok' : 'wrong';`;
 const mustNotRun = "throw new Error('The wrong module was loaded.');";
 
+const jsxConfig = (compilerOptions: object): string => JSON.stringify({ compilerOptions });
+const JSX_RUNTIME = `export const Fragment = '';
+	export const jsx = (tag: any, props: any): string =>
+		typeof tag === 'function' ? tag(props) : ['<', tag, '>', props.children, '</', tag, '>'].flat().join('');
+	export { jsx as jsxs };`;
+
 /** The files of each style lie in `src/NAME/`. */
 export const styles: Readonly<Record<string, Style>> = {
 	'js-extension': { 'index.ts': from('./a.js'), 'a.ts': from('./b.mjs'), 'b.mts': ok },
@@ -31,6 +37,42 @@ export const styles: Readonly<Record<string, Style>> = {
 		'plain.mjs': "export default (await import('./f.js')).default;",
 		'f.js': mustNotRun,
 		'f.ts': ok,
+	},
+	'jsx-automatic': {
+		'tsconfig.json': jsxConfig({
+			jsx: 'react-jsx',
+			jsxImportSource: '@ui',
+			paths: { '@ui/*': ['./ui/*'] },
+		}),
+		'ui/jsx-runtime.ts': JSX_RUNTIME,
+		'index.ts': from('./a.js'),
+		'a.js': mustNotRun,
+		'a.tsx': `import { Bold, Props } from './b';
+			const same = <T,>(value: T) => value;
+			const props: Props = { text: 'a' };
+			${check('same(<><Bold key="k" {...props} /> &amp; c</>) === \'<><b>a</b> & c</>\'')}`,
+		'b.tsx': `export interface Props { text: string }
+			export const Bold = ({ text }: Props) => <b>{text as string}</b>;`,
+	},
+	'jsx-development': {
+		'tsconfig.json': jsxConfig({ jsx: 'react-jsxdev', paths: { 'react/*': ['./*'] } }),
+		'jsx-dev-runtime.ts': 'export const jsxDEV = (...args: any[]) => args[4].lineNumber;',
+		'index.ts': from('./a'),
+		'a.tsx': check('<b /> === 2'),
+	},
+	'jsx-classic': {
+		'tsconfig.json': jsxConfig({ jsx: 'react', jsxFactory: 'h', jsxFragmentFactory: 'Group' }),
+		'h.ts': `export const Group = 'group';
+			export const h = (tag: string, _: unknown, ...children: string[]) => [tag, ...children].join();`,
+		'index.ts': from('./a'),
+		'a.tsx': `import { Group, h } from './h';
+			namespace Tags { export const Bold = 'b'; }
+			${check("<><Tags.Bold>a</Tags.Bold></> === 'group,b,a'")}`,
+	},
+	'jsx-pragma': {
+		'jsx-runtime.ts': JSX_RUNTIME,
+		'index.ts': from('./a'),
+		'a.tsx': `/** @jsxImportSource @/jsx-pragma */${check("<i>a</i> === '<i>a</i>'")}`,
 	},
 	'wrapped-javascript': { 'index.ts': from('./a.mts'), 'a.mts': from('./a.mjs'), 'a.mjs': ok },
 	'file-before-directory': { 'index.ts': from('./a'), 'a.ts': ok, 'a/index.ts': mustNotRun },
@@ -411,7 +453,17 @@ export const failures: Readonly<Record<string, Failure>> = {
 		{ 'index.ts': 'export class A {\n\taccessor b = 1;\n}' },
 		/index\.ts:2: SyntaxError: .*\n.*\n`accessor` fields are not supported/,
 	],
-	'jsx-as-js': [{ 'index.ts': "import './a.js';", 'a.tsx': '' }, /a\.tsx.*\.tsx .*not supported/s],
+	'unclosed-tag': [
+		{ 'index.ts': "import './a.js';", 'a.tsx': '\nexport const a = <b></i>;' },
+		/a\.tsx:2: SyntaxError: .*\n.*\nCorrect the syntax/,
+	],
+	'throw-in-jsx': [
+		{
+			'index.ts': "import './a';",
+			'a.tsx': `/** @jsxRuntime classic @jsx Array */${ENUM}<b\n\tc="1">\n\t{'d'.repeat(-1)}\n</b>;`,
+		},
+		/a\.tsx:6\b.*RangeError/,
+	],
 	'missing-export': [
 		{ 'index.ts': `${ENUM}import { b } from './a';\nb();`, 'a.ts': 'export {};' },
 		/index\.ts:4: SyntaxError: .* export named 'b'\.\n.*\nCorrect the name/,
@@ -448,7 +500,7 @@ export const failures: Readonly<Record<string, Failure>> = {
 		{ 'index.ts': "import './a.json';", 'a.json': '{\n"a": 1,\n}' },
 		/a\.json.*Correct the JSON/s,
 	],
-	jsx: [{ 'index.ts': "import './a';", 'a.tsx': '' }, /a\.tsx.*without JSX/s],
+	jsx: [{ 'index.ts': "import './a';", 'a.jsx': '' }, /a\.jsx.*name the file \.tsx/s],
 	tsconfig: [
 		{ 'index.ts': '', 'tsconfig.json': '{\n"a": 1\n"b": 2 }' },
 		/tsconfig\.json:3: SyntaxError: The configuration of TypeScript is not valid/,

@@ -34,7 +34,7 @@ const OPTIONS: InputOptions = {
 		alias: { '@flotilla/loader': runtime('loader') },
 		conditionNames: ['node', 'module-sync', ...(extension === '.ts' ? ['flotilla-src'] : [])],
 		mainFields: ['main'],
-		extensions: ['.ts', '.js', '.json', '.node'],
+		extensions: ['.ts', '.tsx', '.js', '.json', '.node'],
 	},
 };
 

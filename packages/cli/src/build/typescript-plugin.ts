@@ -35,7 +35,7 @@ export function typescriptPlugin(): Plugin {
 				);
 			}
 			const found = id && id !== named?.id ? await this.resolve(id, importer, { kind }) : named;
-			if (found === null || !isOfUser(found.id) || !/\.m?ts$/.test(found.id)) return found;
+			if (found === null || !isOfUser(found.id) || !/\.(?:m?ts|tsx)$/.test(found.id)) return found;
 			const module = modules.get(found.id) ?? compiled(found.id);
 			modules.set(found.id, module);
 			// The bundler imports CommonJS by Node's rules only into packages of ES modules.

@@ -22,7 +22,7 @@ export interface Project {
 	readonly usualModule: string | undefined;
 }
 
-const EXTENSIONS = ['.ts', '.mts', '.js', '.mjs'];
+const EXTENSIONS = ['.ts', '.tsx', '.mts', '.js', '.mjs'];
 const CONFIG_FILES = EXTENSIONS.map((extension) => `flotilla.config${extension}`);
 const MODULES = ['app', 'src/app'].flatMap((name) =>
 	EXTENSIONS.map((extension) => `${name}${extension}`),

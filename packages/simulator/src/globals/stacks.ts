@@ -75,7 +75,7 @@ function textOf(frame: Frame, nameOf: (url: string) => string): string {
 	const file = frame.getFileName() ?? EVAL_ORIGIN.exec(frame.getEvalOrigin() ?? '')?.[1] ?? '';
 	const url = readTag(file)?.url ?? file;
 	const text = String(frame).replace(file, () => nameOf(url));
-	if (frame.isEval() || !/^file:.*\.m?ts$/.test(url)) return text;
+	if (frame.isEval() || !/^file:.*\.(?:m?ts|tsx)$/.test(url)) return text;
 	const [line, column] = [frame.getLineNumber() ?? 0, frame.getColumnNumber() ?? 0];
 	const entry = findSourceMap(file)?.findEntry(line - 1, column - 1);
 	if (entry === undefined || !('originalLine' in entry)) return text;

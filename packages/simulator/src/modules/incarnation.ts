@@ -262,7 +262,7 @@ class IncarnationLoader {
 
 	#replacement(replacements: ReadonlyMap<string, string>, url: string, text: string): Source {
 		const sources = this.#replaced.getOrInsertComputed(replacements, () => new Map());
-		const ofCode = /\.m?ts$/.test(url) ? 'module-typescript' : 'module';
+		const ofCode = /\.(?:m?ts|tsx)$/.test(url) ? 'module-typescript' : 'module';
 		const format = url.endsWith('.json') ? 'json' : ofCode;
 		return sources.getOrInsertComputed(url, () => compilable(url, format, text));
 	}

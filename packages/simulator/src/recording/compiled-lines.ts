@@ -19,7 +19,7 @@ export function linesWith(piece: string, url: string, source: string): readonly 
 
 function compiledOf(url: string, source: string): Pick<Compiled, 'code' | 'map'> {
 	try {
-		return /\.m?ts$/.test(url) ? compile(url, source, true) : { code: source };
+		return /\.(?:m?ts|tsx)$/.test(url) ? compile(url, source, true) : { code: source };
 	} catch {
 		// The file has been edited since it was loaded.
 		return { code: '' };

@@ -1,5 +1,6 @@
 /**
  * Defines your own features: tables, background tasks, operator commands, middleware, and members for services.
+ * Also declares resources: the clients of external systems.
  *
  * @module
  */
@@ -20,4 +21,6 @@ export {
 	feature,
 	type ServedCall,
 } from './service/feature.ts';
+export { type ResourceDefinition, resource } from './service/resource.ts';
+export type { Resource, ResourceMethods } from './service/uses.ts';
 export { checkingPeer } from './transport/handlers.ts';

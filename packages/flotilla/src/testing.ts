@@ -1,5 +1,5 @@
 /**
- * Stand-ins for services, for tests that leave some of them out, and given-when-then for aggregates.
+ * Stand-ins for services and resources, for tests that leave some of them out, and given-when-then for aggregates.
  *
  * @module
  */
@@ -11,3 +11,8 @@ export {
 	double,
 } from './testing/double.ts';
 export { type Decided, type Given, given } from './testing/given.ts';
+export {
+	type DoubledMethods,
+	type ResourceDouble,
+	resourceDouble,
+} from './testing/resource-double.ts';

@@ -95,7 +95,7 @@ export const errorTable = {
 		remedy: 'See `details.body`. Fix the request, the URL or the token, or declare the error.',
 	},
 	FLOTILLA_DOUBLE_INCOMPLETE: {
-		when: 'A test called an operation that its double does not implement.',
+		when: 'A test called an operation or a method that its double does not implement.',
 		effect: 'none',
 		status: 501,
 		remedy: 'Add a function for the operation to the double, or remove the call.',

@@ -17,7 +17,7 @@ import {
 import { rejectMisspeltHooks } from '../service/feature-hooks.ts';
 import { Lifecycle } from '../service/lifecycle.ts';
 import type { Service } from '../service/service.ts';
-import type { Feature } from '../service/uses.ts';
+import { type Feature, isResource } from '../service/uses.ts';
 import { attemptsMigration } from '../work/attempt-store.ts';
 import { idempotencyMigrations } from '../work/idempotency-migrations.ts';
 import { RecordSweeper } from '../work/record-sweeper.ts';
@@ -50,18 +50,21 @@ const builtIn: readonly (Feature | string)[] = [
 /** The features that apply to some services of an app, in the order of their start. */
 function featuresOf(app: App, services: readonly Service[]) {
 	const chosen = [...new Set([...app.features, ...services.flatMap(({ uses }) => uses)])];
-	const reserved = chosen.find(({ name }) =>
-		builtIn.some((one) => typeof one !== 'string' && one.name === name),
+	const reserved = chosen.find((own) =>
+		builtIn.some((one) =>
+			typeof one === 'string' ? one === own.name && isResource(own) : one.name === own.name,
+		),
 	);
 	if (reserved !== undefined) {
 		const message = `The feature name '${reserved.name}' belongs to a built-in feature. Choose another one.`;
 		throw new FlotillaError('FLOTILLA_SERVICE_INVALID', message);
 	}
 	return {
+		resources: chosen.filter(isResource),
 		first: builtIn.flatMap((one) =>
 			typeof one === 'string' ? chosen.filter(({ name }) => name === one) : [one],
 		),
-		last: chosen.filter(({ name }) => !builtIn.includes(name)),
+		last: chosen.filter((one) => !builtIn.includes(one.name) && !isResource(one)),
 	};
 }
 
@@ -72,6 +75,8 @@ export interface ProcessHooks {
 	/** The member of a group of replicated databases. */
 	readonly member: FeatureFactory | undefined;
 	readonly middleware: FeatureInstance['middleware'];
+	/** The checked settings, by name of the service or the resource. */
+	readonly settings?: ReadonlyMap<string, unknown>;
 }
 
 /** A feature in this process, and the services to which it applies. */
@@ -83,7 +88,7 @@ export interface CreatedFeature {
 /** Creates the features of a process, in the order of their start. Each sees only the services that use it. */
 export function createFeatures(
 	parts: FeatureParts,
-	{ observers, member, middleware }: ProcessHooks,
+	{ observers, member, middleware, settings }: ProcessHooks,
 ): readonly CreatedFeature[] {
 	const { app, services: all } = parts;
 	const forAll = (create: FeatureFactory) => ({ instance: create(parts), services: all });
@@ -93,14 +98,17 @@ export function createFeatures(
 		const units = new Map(
 			[...parts.units].filter(([name]) => services.some(({ contract }) => contract.name === name)),
 		);
+		const own = isResource(one) && { settings: settings?.get(one.name) };
 		// `Feature` hides the type of the parts from browser code.
-		const instance: FeatureInstance = one.create({ ...parts, services, units } as never);
+		const instance: FeatureInstance = one.create({ ...parts, services, units, ...own } as never);
 		rejectMisspeltHooks(one.name, instance);
 		return { instance, services };
 	};
-	const { first, last } = featuresOf(app, all);
+	const { resources, first, last } = featuresOf(app, all);
 	return [
 		...observers.map(forAll),
+		// They are open for as long as any code of a service can run.
+		...resources.map(forUsers),
 		...first.map(forUsers),
 		...(member ? [forAll(member)] : []),
 		...(middleware ? [forAll(() => ({ middleware }))] : []),

@@ -168,7 +168,12 @@ export class RunningFleet implements Fleet {
 				directory: directory.path,
 				otherDirectories,
 			},
-			{ observers: parts.observers, member: parts.member?.feature, middleware: parts.middleware },
+			{
+				observers: parts.observers,
+				member: parts.member?.feature,
+				middleware: parts.middleware,
+				settings: parts.settings,
+			},
 		);
 		const neededApis = externalApisOf(app, services);
 		this.#absentApis = app.externalApis.filter((api) => !neededApis.includes(api));

@@ -10,9 +10,10 @@ import { rejectProblems } from '../errors/unknown-options.ts';
 import type { Host } from '../host/host.ts';
 import { type App, externalApisOf } from '../service/app.ts';
 import type { Service } from '../service/service.ts';
+import { resourcesOf } from '../service/uses.ts';
 
 /**
- * Reads the settings of the services that run here, by name of the service.
+ * Reads the settings of the services that run here and of their resources, by name.
  *
  * @throws {FlotillaError} `FLOTILLA_CONFIGURATION`: lists everything that is wrong, without any value.
  */
@@ -22,7 +23,7 @@ export async function readSettings(
 	given: Readonly<Record<string, object>> = {},
 	{ environment = {} }: Host,
 ): Promise<ReadonlyMap<string, unknown>> {
-	const known = [...app.services, ...app.externalApis].map(({ contract }) => contract.name);
+	const known = ownersOf(app, app.services, app.externalApis).map(({ name }) => name);
 	const problems = Object.keys(given)
 		.filter((name) => !known.includes(name))
 		.map(
@@ -30,8 +31,7 @@ export async function readSettings(
 				`'settings' names '${name}', which the app lacks. Did you mean '${nearest(name, known)}'?`,
 		);
 	const settings = new Map<string, unknown>();
-	for (const { contract, settings: schema } of [...services, ...externalApisOf(app, services)]) {
-		const { name } = contract;
+	for (const { name, schema } of ownersOf(app, services, externalApisOf(app, services))) {
 		if (schema === undefined) {
 			if (Object.keys(given[name] ?? {}).length > 0)
 				problems.push(`'settings' names '${name}', which has no settings.`);
@@ -42,6 +42,18 @@ export async function readSettings(
 	}
 	rejectProblems(problems);
 	return settings;
+}
+
+/** Everything that may have settings. */
+function ownersOf({ features }: App, services: readonly Service[], apis: App['externalApis']) {
+	const resources = resourcesOf({ services, features }).filter(({ settings }) => settings);
+	return [
+		...[...services, ...apis].map(({ contract, settings }) => ({
+			name: contract.name,
+			schema: settings,
+		})),
+		...resources.map(({ name, settings }) => ({ name, schema: settings })),
+	];
 }
 
 interface Sources {

@@ -3,7 +3,14 @@ import type { Contract } from '../contract/contract.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import type { OlderVersion } from './older-version.ts';
 import type { Service } from './service.ts';
-import { checkFeatures, type Feature } from './uses.ts';
+import {
+	checkFeatures,
+	type Feature,
+	isResource,
+	type Resource,
+	resourcesOf,
+	withResources,
+} from './uses.ts';
 
 /** A group of services that runs in one process, as a fleet, or in the simulator. */
 export interface App {
@@ -22,7 +29,8 @@ export interface App {
  * Groups services into an app.
  *
  * @param name 1 to 40 of `a-z`, `0-9` and `-`, starting with a letter.
- * @param services Services, the older versions of their contracts that they serve too, and the external APIs that they need.
+ * @param services Services, the older versions of their contracts that they serve too, the external APIs that they need, and in
+ *   a test the doubles of their resources.
  * @param options.external The contracts of services that other apps run, possibly in several versions. Processes with
  *   a `transport` find their instances in its registry, and the gateway serves their routes.
  * @param options.features Features for all services, such as middleware: results of `feature()` from `flotilla/feature`.
@@ -34,7 +42,7 @@ export interface App {
  */
 export function app(
 	name: string,
-	services: readonly (Service | OlderVersion | ExternalApi)[],
+	services: readonly (Service | OlderVersion | ExternalApi | Resource)[],
 	{ external = [], features = [] }: Partial<Pick<App, 'external' | 'features'>> = {},
 ): App {
 	const reject = (reason: string): never => {
@@ -43,8 +51,15 @@ export function app(
 	if (!/^[a-z][a-z0-9-]{0,39}$/.test(name)) {
 		reject(`The app name '${name}' must be 1 to 40 of a-z, 0-9 and -, starting with a letter.`);
 	}
+	const doubles = services.filter(isResource);
+	const real = doubles.find((one) => one['~double'] === undefined);
+	if (real !== undefined) {
+		reject(
+			`The app '${name}' lists the resource '${real.name}'. Put it in \`uses\` of a service, or list a resourceDouble() of it.`,
+		);
+	}
 	const stray = services.findIndex(
-		(one) => !['service', 'older-version', 'external-api'].includes(one?.['~flotilla']),
+		(one) => !['service', 'older-version', 'external-api', 'resource'].includes(one?.['~flotilla']),
 	);
 	if (stray !== -1) {
 		reject(`Entry ${stray + 1} of the app '${name}' is no service: list the results of service().`);
@@ -83,7 +98,19 @@ export function app(
 			`The app '${name}' has two different features named '${ambiguous}'. Share one value, or rename one.`,
 		);
 	}
-	return { '~flotilla': 'app', name, services: all, external, externalApis, features };
+	const doubled = firstTwice(doubles.map((one) => one.name));
+	if (doubled !== undefined) reject(`The app '${name}' has two doubles of '${doubled}'.`);
+	const users = { services: all, features };
+	const taken = resourcesOf(users).find(
+		(one) =>
+			one.settings && [...own, ...externalApis].some(({ contract }) => contract.name === one.name),
+	);
+	if (taken !== undefined) {
+		reject(
+			`The resource '${taken.name}' would share its settings with the service of that name. Rename the resource.`,
+		);
+	}
+	return { '~flotilla': 'app', name, ...withResources(users, doubles), external, externalApis };
 }
 
 function firstTwice(names: readonly string[]): string | undefined {

@@ -190,6 +190,8 @@ export interface FeatureParts {
 	readonly broker?: Broker | undefined;
 	/** The server that keeps locks, if one is configured. */
 	readonly lockStore?: LockStore | undefined;
+	/** The checked settings of a resource. Other features have none. */
+	readonly settings?: unknown;
 	/** Runs calls, of services here and elsewhere. */
 	readonly calls: Pick<CallPipeline, 'invoke'>;
 }

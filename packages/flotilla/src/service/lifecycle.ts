@@ -56,7 +56,7 @@ export class Lifecycle implements FeatureInstance {
 	async close(): Promise<void> {
 		for (const { service, stop } of this.#started.splice(0).reverse()) {
 			try {
-				await this.#inTime(this.#run(`the stop of ${service}`, stop));
+				await withinDrainTime(this.#run(`the stop of ${service}`, stop), this.#parts);
 			} catch (error) {
 				const fields = { service, error: stringOf(error) };
 				this.#parts.telemetry.log('warn', 'a service did not stop properly', fields);
@@ -76,18 +76,20 @@ export class Lifecycle implements FeatureInstance {
 			throw error;
 		}
 	}
+}
 
-	/** A service that does not stop must not keep its process alive forever. */
-	async #inTime(stopping: Promise<void>): Promise<void> {
-		const { drainMs } = this.#parts.limits;
-		const late = Promise.withResolvers<never>();
-		const timer = this.#parts.host.clock.setTimer(drainMs, () =>
-			late.reject(new Error(`it took more than ${drainMs} ms (limit 'drainMs')`)),
-		);
-		try {
-			await Promise.race([stopping, late.promise]);
-		} finally {
-			timer.cancel();
-		}
+/** Waits for something to stop. If it never does, it must not keep its process alive forever. */
+export async function withinDrainTime(
+	stopping: Promise<unknown>,
+	{ host, limits: { drainMs } }: LifecycleParts,
+): Promise<void> {
+	const late = Promise.withResolvers<never>();
+	const timer = host.clock.setTimer(drainMs, () =>
+		late.reject(new Error(`it took more than ${drainMs} ms (limit 'drainMs')`)),
+	);
+	try {
+		await Promise.race([stopping, late.promise]);
+	} finally {
+		timer.cancel();
 	}
 }

@@ -1,4 +1,5 @@
 // Browser code imports these types through `flotilla`, so they must not refer to the types of a process.
+import type { Schema } from '../contract/schema.ts';
 import type { Migration } from '../database/migrations/migration.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 
@@ -66,4 +67,62 @@ export function checkFeatures(list: string, features: readonly Feature[]): void 
 		'FLOTILLA_SERVICE_INVALID',
 		`Entry ${index + 1} in ${list} is not a feature. List values such as \`locks\` from 'flotilla/locks', or results of feature() from 'flotilla/feature'.`,
 	);
+}
+
+/** A result of `resource()` from `flotilla/feature`. */
+export interface Resource<Name extends string = string, Client = unknown>
+	extends Feature<{
+		readonly environment: { readonly [Member in Name]: ResourceMethods<Client> };
+	}> {
+	readonly '~flotilla': 'resource';
+	readonly name: Name;
+	/** The schema of its settings; `undefined` when it has none. */
+	readonly settings: Schema | undefined;
+	/** The methods that may run twice without harm. */
+	readonly idempotent: readonly string[];
+	/** Carries the type. It has no value. */
+	readonly '~client'?: Client;
+	/** Present in a double: runs one of its methods. */
+	readonly '~double'?: (method: string, args: readonly unknown[]) => Promise<unknown>;
+}
+
+/** The members of a client that a service can use: its methods that return a promise. */
+export type ResourceMethods<Client> = {
+	readonly [Name in keyof Client as Client[Name] extends (...args: never) => PromiseLike<unknown>
+		? Name
+		: never]: Client[Name];
+};
+
+export function isResource(value: object | undefined): value is Resource {
+	return (value as Partial<Resource> | undefined)?.['~flotilla'] === 'resource';
+}
+
+/** A part of an app that lists features. */
+interface User {
+	readonly uses: readonly Feature[];
+}
+
+interface Users<S extends User> {
+	readonly services: readonly S[];
+	readonly features: readonly Feature[];
+}
+
+/** The resources of an app that these services use. */
+export function resourcesOf({ services, features }: Users<User>): readonly Resource[] {
+	return [...new Set([...features, ...services.flatMap(({ uses }) => uses)])].filter(isResource);
+}
+
+/** Puts others in the place of the resources with their names. */
+export function withResources<S extends User>(
+	{ services, features }: Users<S>,
+	others: readonly Resource[],
+): Users<S> {
+	const replaced = (one: Feature): Feature =>
+		(isResource(one) && others.find(({ name }) => name === one.name)) || one;
+	return {
+		services: services.map((one) =>
+			one.uses.some(isResource) ? { ...one, uses: one.uses.map(replaced) } : one,
+		),
+		features: features.map(replaced),
+	};
 }

@@ -116,6 +116,7 @@ const ENGINES = {
 	'orm-peers': packagesOf('tests/features/orm/peers'),
 	'api-peers': packagesOf('tests/features/import/peers'),
 	'typescript-peers': packagesOf('tests/packaging/typescript/peers'),
+	'library-peers': packagesOf('tests/simulation/libraries/peers'),
 	'release-tools': packagesOf('scripts/release/tools'),
 	site: packagesOf('site'),
 	actionlint: { ...condaForge('actionlint'), start: addToPath },

@@ -1,3 +1,5 @@
+import './globals/early.ts';
+
 export { runBatch } from './batch/batch.ts';
 export { type Orphan, orphansAmong, orphansBeside } from './batch/orphans.ts';
 export type {

@@ -5,6 +5,7 @@ import { getHeapStatistics } from 'node:v8';
 import { parentPort } from 'node:worker_threads';
 import { explainLoadFailure, importEntry, installLoader } from '@flotilla/loader';
 import { runSeed } from '../findings/seeds.ts';
+import '../globals/early.ts';
 import { patchExit, withoutExit } from '../globals/exit.ts';
 import { Patches } from '../globals/patch.ts';
 import { withUnreferencedPort } from '../modules/parent-port.ts';

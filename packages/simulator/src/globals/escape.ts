@@ -27,19 +27,27 @@ export function reportEscape(
 	return error;
 }
 
-/** Makes a function or class throw when code of a process uses it. */
+/**
+ * Makes a function or class throw when code of a process uses it.
+ *
+ * @param options.isOpenToNode Whether Node may call it at any time, as when it prepares an internal on its first use.
+ */
 export function reject(
 	patches: Patches,
 	target: object,
 	key: PropertyKey,
 	name: string,
 	remedy: string,
+	{ isOpenToNode = false }: { readonly isOpenToNode?: boolean | undefined } = {},
 ): void {
 	const original = (target as Record<PropertyKey, unknown>)[key];
 	if (typeof original !== 'function') return;
 	const check = (): void => {
 		const process = inside();
-		if (process !== undefined && !isNodeLoading()) throw reportEscape(process, name, remedy);
+		if (process === undefined) return;
+		const frames = framesOfNode();
+		if (isOpenToNode ? isPreparing(frames) : isLoading(frames)) return;
+		throw reportEscape(process, name, remedy);
 	};
 	patches.value(
 		target,
@@ -70,12 +78,24 @@ export function rejectMember(
 	});
 }
 
-/** Whether Node itself makes the call in order to load a module, which is allowed. */
-function isNodeLoading(): boolean {
+/** The frames of Node between the patched function and other code. */
+function framesOfNode(): readonly string[] {
 	const frames = framesOfCaller();
-	const ofNode = frames.slice(
-		0,
-		frames.findIndex((frame) => !/\(node:|at node:/.test(frame)),
-	);
-	return ofNode.some((frame) => frame.includes('node:internal/modules/'));
+	const end = frames.findIndex((frame) => !/\(node:|at node:/.test(frame));
+	return end === -1 ? frames : frames.slice(0, end);
 }
+
+/** Whether Node makes the call in order to load a module, be it one of its own, or a source map. */
+function isLoading(frames: readonly string[]): boolean {
+	return frames.some((frame) =>
+		/node:internal\/(?:modules\/|bootstrap\/realm|source_map\/)/.test(frame),
+	);
+}
+
+/** Whether an internal of Node needs the result itself. Events and promises only pass a call of the app on. */
+function isPreparing(frames: readonly string[]): boolean {
+	return isLoading(frames) || (frames.length > 0 && !PASSES_ON.test(frames[0] as string));
+}
+
+const PASSES_ON =
+	/node:(?:events|async_hooks|internal\/(?:process|async_local_storage|event_target))\b|new Promise/;

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { AsyncResource } from 'node:async_hooks';
 import { execFile } from 'node:child_process';
-import { generateKeyPairSync, sign, verify } from 'node:crypto';
+import { generateKeyPairSync, sign, verify, type webcrypto } from 'node:crypto';
 import { EventEmitter, once } from 'node:events';
 import * as fs from 'node:fs';
-import { tmpdir } from 'node:os';
+import { homedir, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { after, test } from 'node:test';
@@ -34,6 +34,11 @@ const ec = generateKeyPairSync('ec', { namedCurve: 'P-256' });
 const ecPem = ec.privateKey.export({ format: 'pem', type: 'pkcs8' });
 const rsa = generateKeyPairSync('rsa', { modulusLength: 1_024 });
 
+const { privateKey: lattice } = (await crypto.subtle.generateKey('ML-DSA-44', false, [
+	'sign',
+])) as webcrypto.CryptoKeyPair;
+const fileBlob = await fs.openAsBlob(here);
+
 const inMemory = (sql: string): void => new DatabaseSync(':memory:').exec(sql);
 
 /** Forbidden actions, and their names in the report. */
@@ -54,9 +59,12 @@ const escapes: readonly (readonly [name: string, work: () => unknown])[] = [
 	['node:dgram createSocket', async () => (await import('node:dgram')).createSocket('udp4')],
 	['node:dns lookup', async () => (await import('node:dns')).lookup('localhost', () => {})],
 	['node:dns/promises lookup', async () => (await import('node:dns/promises')).lookup('localhost')],
-	['node:http request', async () => (await import('node:http')).request('http://localhost:1')],
+	[
+		'node:http with a socketPath',
+		async () => (await import('node:http')).get({ socketPath: file }),
+	],
 	['node:http createServer', async () => (await import('node:http')).createServer()],
-	['node:https get', async () => (await import('node:https')).get('https://localhost:1')],
+	['node:https createServer', async () => (await import('node:https')).createServer()],
 	['node:http2 connect', async () => (await import('node:http2')).connect('http://localhost:1')],
 	['node:child_process spawn', async () => (await import('node:child_process')).spawn('true')],
 	[
@@ -111,10 +119,13 @@ const escapes: readonly (readonly [name: string, work: () => unknown])[] = [
 		async () => (await import('node:perf_hooks')).monitorEventLoopDelay(),
 	],
 	['performance.measure', () => performance.measure('x')],
-	['crypto.subtle.digest', () => crypto.subtle.digest('SHA-256', new Uint8Array())],
 	[
-		'crypto.subtle.generateKey',
-		() => crypto.subtle.generateKey({ name: 'Ed25519' }, false, ['sign']),
+		'crypto.subtle.generateKey with ML-DSA-44',
+		() => crypto.subtle.generateKey('ML-DSA-44', false, ['sign']),
+	],
+	[
+		'crypto.subtle.sign with ML-DSA-44',
+		() => crypto.subtle.sign('ML-DSA-44', lattice, new Uint8Array()),
 	],
 	['fetch', () => fetch('http://localhost:1')],
 	['WebSocket', () => new WebSocket('ws://localhost:1')],
@@ -135,6 +146,12 @@ const escapes: readonly (readonly [name: string, work: () => unknown])[] = [
 	],
 	['node:zlib Gzip', () => new (builtin<{ Gzip: new () => unknown }>('node:zlib').Gzip)()],
 	['node:vm runInNewContext', () => builtin<Vm>('node:vm').runInNewContext('Date.now()')],
+	[
+		'node:vm runInNewContext',
+		() =>
+			new EventEmitter().on('x', builtin<Vm>('node:vm').runInNewContext).emit('x', 'Date.now()'),
+	],
+	['node:fs readFile', () => promisify(fs.readFile)(here)],
 	['node:vm createContext', () => builtin<Vm>('node:vm').createContext({})],
 	[
 		'node:vm Script.runInNewContext',
@@ -218,7 +235,7 @@ for (const [name, work] of escapes) {
 const strays: readonly (readonly [name: string, work: () => unknown])[] = [
 	['Timeout', () => clearTimeout(realTimeout(() => {}, 1))],
 	['FSREQCALLBACK', () => realReadFile(here, () => {})],
-	['BLOBREADER', () => new Blob(['x']).text()],
+	['FILEHANDLE', () => fileBlob.text()],
 ];
 
 for (const [name, work] of strays) {
@@ -309,6 +326,23 @@ test('what touches nothing real is no escape', async () => {
 		return texts;
 	});
 	assert.deepEqual(value, [6, false, 'a', 'b', 1, '2d71', 2, true, 'body', 'c', 2]);
+});
+
+test('the hidden files of a home are absent, and its other files are an escape', async () => {
+	const real = join(homedir(), '.flotilla-absent');
+	const codeOf = (work: () => unknown) => Promise.try(work).catch((error) => error.code);
+	const results = await virtually(() =>
+		Promise.all(
+			[real, join(homedir(), '.config/absent')].flatMap((path) => [
+				fs.existsSync(path),
+				codeOf(() => fs.promises.readFile(path)),
+				codeOf(() => fs.statSync(path)),
+			]),
+		),
+	);
+	assert.deepEqual(results, [false, 'ENOENT', 'ENOENT', false, 'ENOENT', 'ENOENT']);
+	const visible = join(homedir(), 'project/absent');
+	assert.equal((await failureOf(() => fs.readFileSync(visible))).kind, 'escape');
 });
 
 test('everything forbidden is there, or its module is not', () => {

@@ -17,12 +17,16 @@ export interface Forbidden {
 	/** Exceptions that do not touch the real world. */
 	readonly except?: readonly string[];
 	readonly remedy: string;
+	/** Whether only their results are forbidden, so that Node's own code may call them. They reach nothing outside. */
+	readonly isOpenToNode?: boolean;
 }
 
 const FILES =
 	'Services have no files. Read a constant one at the top of a module that the app imports statically, with readFileSync and not with a stream, a callback or a descriptor, or use the database of the service.';
-const NETWORK = 'Services reach each other through the contracts that they need.';
-const OUTSIDE = 'Use fetch, and give the other side a double in the scenario.';
+const NETWORK =
+	"Services reach each other through the contracts that they need. Declare a client with its own sockets as a resource() of 'flotilla/feature', and give that a double.";
+const OUTSIDE =
+	'Only requests of fetch, node:http, node:https and undici reach a double. Declare another client as a resource.';
 const THREADS = 'Work that needs threads belongs outside of a service.';
 const ZLIB = 'Use the function that ends in Sync.';
 const COMPILE = 'Use new WebAssembly.Module() and new WebAssembly.Instance().';
@@ -50,10 +54,16 @@ export const forbidden: readonly Forbidden[] = [
 	{ from: 'node:dns/promises', remedy: NETWORK },
 	{
 		from: 'node:http',
-		except: ['validateHeaderName', 'validateHeaderValue'],
+		names: [
+			'createServer',
+			'Server',
+			'setGlobalProxyFromEnv',
+			'setMaxIdleHTTPParsers',
+			'WebSocket',
+		],
 		remedy: OUTSIDE,
 	},
-	{ from: 'node:https', remedy: OUTSIDE },
+	{ from: 'node:https', except: ['Agent', 'request', 'get'], remedy: OUTSIDE },
 	{ from: 'node:http2', except: ['getDefaultSettings', 'getPackedSettings'], remedy: OUTSIDE },
 	{ from: 'node:child_process', remedy: THREADS },
 	{ from: 'node:cluster', remedy: THREADS },
@@ -72,6 +82,7 @@ export const forbidden: readonly Forbidden[] = [
 		from: 'node:vm',
 		names: ['createContext', 'runInContext', 'runInNewContext', 'measureMemory'],
 		remedy: CONTEXTS,
+		isOpenToNode: true,
 	},
 	{
 		from: 'node:v8',
@@ -94,6 +105,7 @@ export const forbidden: readonly Forbidden[] = [
 		from: 'node:async_hooks',
 		names: ['createHook', 'executionAsyncId', 'triggerAsyncId'],
 		remedy: COUNTERS,
+		isOpenToNode: true,
 	},
 	{
 		from: 'node:module',
@@ -141,16 +153,19 @@ const METHODS: readonly (readonly [
 
 /** Forbids all of it to code of processes. */
 export function forbid(patches: Patches): void {
-	for (const { from, names, except, remedy } of forbidden) {
+	for (const { from, names, except, remedy, isOpenToNode } of forbidden) {
 		const target = from === 'globalThis' ? globalThis : process.getBuiltinModule(from);
 		if (target === undefined) continue;
 		for (const name of names ?? Object.keys(target)) {
 			if (except?.includes(name)) continue;
-			reject(patches, target, name, from === 'globalThis' ? name : `${from} ${name}`, remedy);
+			const shown = from === 'globalThis' ? name : `${from} ${name}`;
+			reject(patches, target, name, shown, remedy, { isOpenToNode });
 		}
 	}
 	for (const [target, owner, names, remedy] of METHODS) {
-		for (const name of names) reject(patches, target, name, `${owner}.${name}`, remedy);
+		const isOpenToNode = remedy === CONTEXTS || remedy === COUNTERS;
+		for (const name of names)
+			reject(patches, target, name, `${owner}.${name}`, remedy, { isOpenToNode });
 	}
 	for (const name of ['localStorage', 'sessionStorage']) {
 		rejectMember(patches, globalThis, name, name, STORAGE);

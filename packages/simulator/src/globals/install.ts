@@ -2,13 +2,17 @@ import { syncBuiltinESMExports } from 'node:module';
 // Its first import reads all properties of `process`, including the standard streams, which
 // simulated code must not do.
 import 'node:process';
+import { patchBlobs } from './blobs.ts';
 import { patchCollected } from './collected.ts';
 import { patchDate } from './date.ts';
 import { patchElapsed, patchProcessClock } from './elapsed.ts';
 import { patchExit } from './exit.ts';
-import { patchFetch } from './fetch.ts';
 import { forbid } from './forbidden.ts';
 import { patchGlobalObject } from './global-object.ts';
+import { patchHomeFiles } from './home-files.ts';
+import { patchFetch } from './http/fetch.ts';
+import { patchNodeClient } from './http/node-client.ts';
+import { patchUndici } from './http/undici.ts';
 import { patchLocale } from './locale.ts';
 import { Patches } from './patch.ts';
 import { patchConsole, patchProcessInfo } from './process-info.ts';
@@ -18,6 +22,7 @@ import { patchStacks } from './stacks.ts';
 import { patchNextTick } from './ticks.ts';
 import { patchTimers } from './timers.ts';
 import { patchTimerPromises } from './timers-promises.ts';
+import { patchSubtle } from './web-crypto/subtle.ts';
 
 let installed: (() => void) | undefined;
 
@@ -49,8 +54,13 @@ function patchAll(): () => void {
 		// First, because it loads modules that change others: for example, node:domain changes
 		// `process`.
 		forbid(patches);
+		// Before the next, so that a module can still read a project in a hidden directory.
+		patchHomeFiles(patches);
 		patchSourceFiles(patches);
 		patchFetch(patches);
+		patchNodeClient(patches);
+		patchUndici(patches);
+		patchBlobs(patches);
 		patchDate(patches);
 		patchLocale(patches);
 		patchTimers(patches, builtin('node:timers'));
@@ -59,6 +69,7 @@ function patchAll(): () => void {
 		patchElapsed(patches, builtin('node:perf_hooks'));
 		patchProcessClock(patches);
 		patchRandomness(patches, builtin('node:crypto'));
+		patchSubtle(patches);
 		patchExit(patches);
 		patchProcessInfo(patches, builtin('node:os'));
 		patchConsole(patches);

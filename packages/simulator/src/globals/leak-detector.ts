@@ -7,9 +7,9 @@ const REAL = /^(?:[A-Z0-9_]+|Timeout|Immediate)$/;
 
 /**
  * Kinds that synchronous calls have, too, so they are not reported. The patches reject most of
- * them.
+ * them. Node parses HTTP and reads a blob in memory without waiting.
  */
-const OFTEN_SYNCHRONOUS = /REQUEST$|^ZLIB$/;
+const OFTEN_SYNCHRONOUS = /REQUEST$|^(?:ZLIB|HTTPINCOMINGMESSAGE|BLOBREADER)$/;
 
 const REMEDY =
 	'It ends in real time, outside of the simulation; the stack shows what started it. Services reach ' +

@@ -5,6 +5,8 @@ import type { Callable, Patches } from './patch.ts';
 import { currentRun, inside } from './run.ts';
 import { framesOfCaller } from './stacks.ts';
 
+export const HOME = '/home/service';
+
 /** The replaced properties of `process` and `node:os`. */
 const PROCESS: Readonly<Record<string, unknown>> = {
 	memoryUsage: { rss: 0, heapTotal: 0, heapUsed: 0, external: 0, arrayBuffers: 0 },
@@ -30,13 +32,13 @@ const MACHINE: Readonly<Record<string, unknown>> = {
 	totalmem: 8 * 2 ** 30,
 	loadavg: [0, 0, 0],
 	networkInterfaces: {},
-	homedir: '/home/service',
+	homedir: HOME,
 	tmpdir: '/tmp',
 	userInfo: {
 		uid: 1_000,
 		gid: 1_000,
 		username: 'service',
-		homedir: '/home/service',
+		homedir: HOME,
 		shell: null,
 	},
 	release: '6.0.0',

@@ -30,12 +30,11 @@ const BESIDE = ['pbkdf2', 'scrypt', 'hkdf', 'argon2', 'checkPrime'];
 /** Functions that do so if they get a callback. */
 const BESIDE_WITH_CALLBACK = ['sign', 'verify', 'diffieHellman', 'decapsulate'];
 
-const KEYS = 'Services get keys from the `crypto` of their environment.';
+const KEYS = 'Use crypto.subtle, or the `crypto` of the environment.';
 const BLOCKING =
 	'Use the `crypto` of the environment for passwords, or the function ending in Sync.';
 const SIGNATURES =
-	'Use the `crypto` of the environment, or Ed25519 or RSA with PKCS #1, whose signatures are not random.';
-const SUBTLE = 'Use the `crypto` of the environment, or the synchronous functions of node:crypto.';
+	'Use crypto.subtle, the `crypto` of the environment, or Ed25519 or RSA with PKCS #1, whose signatures are not random.';
 
 /** Makes `Math.random` and node:crypto use the seeded random numbers of the process. */
 export function patchRandomness(patches: Patches, crypto: Readonly<Record<string, unknown>>): void {
@@ -84,10 +83,6 @@ export function patchRandomness(patches: Patches, crypto: Readonly<Record<string
 		});
 	}
 	patchSigning(patches, crypto);
-	for (const name of Reflect.ownKeys(SubtleCrypto.prototype)) {
-		if (name === 'constructor' || typeof name === 'symbol') continue;
-		reject(patches, SubtleCrypto.prototype, name, `crypto.subtle.${name}`, SUBTLE);
-	}
 }
 
 /** Rejects signatures that contain random bits, which most kinds do. */

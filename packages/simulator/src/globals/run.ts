@@ -24,11 +24,17 @@ export interface ConsoleLine {
 	readonly atMs: number;
 }
 
-/** Implements `fetch` for a process. @param body That of the request, if the process has given it as text or as a form. */
+/**
+ * Implements `fetch` for a process.
+ *
+ * @param body That of the request, if the process has given it as text or as a form.
+ * @param site The stack with which another client has begun the request.
+ */
 export type FetchAs = (
 	process: SimulatedProcess,
 	request: Request,
 	body?: string,
+	site?: { readonly stack?: string },
 ) => Promise<Response>;
 
 /** The current run, for the patched globals. */

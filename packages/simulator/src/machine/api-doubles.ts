@@ -19,7 +19,10 @@ import {
 	errorMakers,
 	isSafeToRepeat,
 	type Operation,
+	resourcesOf,
+	withResources,
 } from 'flotilla/internal';
+import { simulatedResource } from './resource-doubles.ts';
 import { originOf, type WebDoubles } from './web-doubles.ts';
 
 type OperationsOf<C> =
@@ -62,7 +65,10 @@ interface Reply {
 	readonly stream?: number;
 }
 
-/** Lets an app reach its external APIs over the simulated network. Their deadlines, retries, breakers and bulkheads stay. */
+/**
+ * Lets an app reach its external APIs and its resources over the simulated network. The deadlines, retries, breakers and
+ * bulkheads of the APIs stay.
+ */
 export function withSimulatedApis(app: App): App {
 	const simulated = (api: ExternalApi): ExternalApi => ({
 		...api,
@@ -70,7 +76,8 @@ export function withSimulatedApis(app: App): App {
 		settings: { '~standard': { ...api.settings['~standard'], validate: (value) => ({ value }) } },
 		open: async () => clientOf(api.contract),
 	});
-	return { ...app, externalApis: app.externalApis.map(simulated) };
+	const users = withResources(app, resourcesOf(app).map(simulatedResource));
+	return { ...app, ...users, externalApis: app.externalApis.map(simulated) };
 }
 
 function clientOf(contract: Contract): ExternalClient {

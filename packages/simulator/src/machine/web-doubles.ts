@@ -22,6 +22,17 @@ export function apiOf(origin: string): string | undefined {
 	return /^https:\/\/(.+)\.api\.invalid$/.exec(origin)?.[1];
 }
 
+/** The name of the machine of a resource. A host has no capitals, so `mailServer` becomes `mail-server`. */
+export function resourceOrigin(name: string): string {
+	return `https://${name.replaceAll(/[A-Z]/g, '-$&').toLowerCase()}.resource.invalid`;
+}
+
+/** Returns the name of the resource that has this origin; `undefined` for another server. */
+export function resourceOf(origin: string): string | undefined {
+	const [, host] = /^https:\/\/(.+)\.resource\.invalid$/.exec(origin) ?? [];
+	return host?.replaceAll(/-(.)/g, (_, letter: string) => letter.toUpperCase());
+}
+
 /** The code that adds a double for an origin, for a message. */
 export function doubleExample(origin: string, json: string): string {
 	const api = apiOf(origin);
@@ -42,7 +53,7 @@ interface Exchanged {
 }
 
 /**
- * Doubles of the servers that an app reaches with `fetch`. Each is a machine of the simulated
+ * Doubles of the servers that an app reaches over HTTP. Each is a machine of the simulated
  * network whose name is its origin, so requests take time and connections may break.
  */
 export class WebDoubles {
@@ -98,8 +109,7 @@ export class WebDoubles {
 				const cause = new Error(`${origin} is not up yet: doubles start with the scenario.`);
 				throw new TypeError('fetch failed', { cause });
 			}
-			const remedy = `Nothing serves ${origin}. Give it a double in the scenario: ${doubleExample(origin, '{}')}.`;
-			throw reportEscape(process, 'fetch', remedy);
+			throw reportMissing(process, url);
 		}
 		const message = await messageOf(url, { method, headers: [...request.headers] }, request);
 		signal.throwIfAborted();
@@ -143,12 +153,23 @@ export class WebDoubles {
 	}
 }
 
+function reportMissing(process: SimulatedProcess, url: string): Error {
+	const { origin, pathname } = new URL(url);
+	const resource = resourceOf(origin);
+	if (resource === undefined) {
+		const remedy = `Nothing serves ${origin}. Give it a double in the scenario: ${doubleExample(origin, '{}')}.`;
+		return reportEscape(process, 'fetch', remedy);
+	}
+	const remedy = `A simulation opens no resource. Give it a double in the scenario: world.resource(${resource}, { ${pathname.slice(1)}: () => … }).`;
+	return reportEscape(process, `the resource ${resource}`, remedy);
+}
+
 async function messageOf(
 	url: string,
-	init: Exchanged['init'],
+	given: Exchanged['init'],
 	content: Request | Response,
 ): Promise<ChannelMessage> {
-	const body = new Uint8Array(await content.arrayBuffer());
+	const [init, body] = withFixedBoundary(given, new Uint8Array(await content.arrayBuffer()));
 	const head = JSON.stringify([url, init]);
 	return {
 		payload: { url, init, body } satisfies Exchanged,
@@ -156,6 +177,23 @@ async function messageOf(
 		digest: head + Buffer.from(body).toString('latin1'),
 		describe: () => `${init.method ?? init.status} ${url}`,
 	};
+}
+
+const FORM_BOUNDARY = /----formdata-undici-\d{12}/;
+
+/** Node draws the boundary of a form with a function that it has copied before the patches. */
+function withFixedBoundary(
+	init: Exchanged['init'],
+	body: Exchanged['body'],
+): readonly [Exchanged['init'], Exchanged['body']] {
+	const [, type = ''] = init.headers.find(([name]) => name === 'content-type') ?? [];
+	const [drawn] = FORM_BOUNDARY.exec(type) ?? [];
+	if (drawn === undefined) return [init, body];
+	const fixed = (text: string): string => text.replaceAll(drawn, drawn.replaceAll(/\d/g, '0'));
+	return [
+		{ ...init, headers: init.headers.map((field) => field.map(fixed)) },
+		new Uint8Array(Buffer.from(fixed(Buffer.from(body).toString('latin1')), 'latin1')),
+	];
 }
 
 function responseOf({ url, init, body }: Exchanged, { redirect }: Request): Response {

@@ -49,7 +49,7 @@ type GivenRun = Omit<HandlerRun, 'startMs' | 'actions' | 'transactions'>;
 type GivenAction = Pick<
 	Action,
 	'kind' | 'target' | 'input' | 'options' | 'data' | 'isQuery' | 'hasRetryPolicy'
->;
+> & { readonly site?: CallSite };
 
 /** The platform renews these rows all the time, whatever the app does. */
 const UPKEEP = /^flotilla_(?:leases|readers|shares|views|registry|instances)/;
@@ -213,7 +213,11 @@ export class Recording {
 	/** Describes an action at this moment, without noting it. */
 	actionOf(run: HandlerRun, given: GivenAction): Action {
 		const { transaction } = this.scope;
-		const [site, atMs, order] = [captureCallSite(), this.#kernel.nowMs, this.#order++];
+		const [site, atMs, order] = [
+			given.site ?? captureCallSite(),
+			this.#kernel.nowMs,
+			this.#order++,
+		];
 		const wallMs = Date.now();
 		return { ...given, run, transaction, site, atMs, wallMs, order, effects: [] };
 	}

@@ -1,6 +1,8 @@
 import type { Client, Contract, Principal } from 'flotilla';
 import type { AdminConnection } from 'flotilla/admin';
 import type { RandomSource } from 'flotilla/engine';
+import type { Resource } from 'flotilla/feature';
+import type { DoubledMethods } from 'flotilla/testing';
 import type { CheckResult, ReadRows } from '../kernel/assertions.ts';
 import type { ApiHandlers } from '../machine/api-doubles.ts';
 import type { BrokerOfWorld } from '../machine/simulated-broker.ts';
@@ -55,7 +57,7 @@ export interface World extends AdminConnection {
 	client<C extends Contract>(contract: C, options?: ClientOptions): Client<C>;
 
 	/**
-	 * Responds to requests that the app sends to an origin with `fetch`, such as
+	 * Responds to requests that the app sends with `fetch`, `node:http`, `node:https` or undici to an origin, such as
 	 * `https://pay.example`, in place of the real server. Requests go over the simulated network:
 	 * they take time, connections may break, responses may get lost. The handler runs in virtual
 	 * time. A later double replaces an earlier one of the same origin.
@@ -77,6 +79,20 @@ export interface World extends AdminConnection {
 	 * world.double(Library, { getBook: ({ name }) => ({ name, title: 'Emma' }) });
 	 */
 	double<C extends Contract>(contract: C, operations: ApiHandlers<C>): { readonly machine: string };
+
+	/**
+	 * Responds in place of a resource of the app. Each call goes over the simulated network, so it takes time, and may fail with
+	 * `ECONNRESET` before or after its method has run. Arguments, results and thrown errors are copied. Returns the name of
+	 * its machine, for `faults.partition`.
+	 *
+	 * @throws {TypeError} It is no resource, or one of the methods is not a function.
+	 * @example
+	 * world.resource(mail, { sendMail: (message) => ({ messageId: `m${sent.push(message)}` }) });
+	 */
+	resource<Client>(
+		resource: Resource<string, Client>,
+		methods: NoInfer<DoubledMethods<Client>>,
+	): { readonly machine: string };
 
 	/** The broker to which the outbound connectors of the app publish, and from which its inbound connectors read. */
 	readonly broker: BrokerOfWorld;

@@ -2,6 +2,7 @@ import { explainLoadFailure, unlessStalled } from '@flotilla/loader';
 import type { App } from 'flotilla';
 import { type DriveOptions, drive } from '../drive/drive.ts';
 import { uninterrupted } from '../drive/interruption.ts';
+import { untilReadsEnd } from '../globals/background-reads.ts';
 import { withoutExit } from '../globals/exit.ts';
 import { messageOf } from '../kernel/assertions.ts';
 import { Kernel } from '../kernel/kernel.ts';
@@ -33,6 +34,7 @@ export async function inspectVersions(
 	const urls = versionsOf(app, options);
 	const old = await inspect(urls.old, load);
 	const newer = urls.new === urls.old ? [] : [await inspect(urls.new, load)];
+	await untilReadsEnd();
 	return { urls, load, versions: [old, ...newer] };
 }
 

@@ -57,7 +57,7 @@ export async function runOnce(
 	const end = await drive(kernel, () => world.done, {
 		...drain,
 		patience,
-		fetch: (process, request, body) => world.fetch(process, request, body),
+		fetch: (...given) => world.fetch(...given),
 		onConsole: ({ machine, method, text }) =>
 			kernel.note(machine, 'console', text, () => `${method} ${text}`),
 	});

@@ -1,9 +1,11 @@
 import { type App, type Client, type Contract, type ErrorCode, isFlotillaError } from 'flotilla';
 import type { AdminPage, AdminRequest } from 'flotilla/admin';
 import type { SqlStatement } from 'flotilla/engine';
-import { describeFrames, rejectUnknownOptions } from 'flotilla/internal';
+import type { Resource } from 'flotilla/feature';
+import { describeFrames, rejectUnknownOptions, resourcesOf } from 'flotilla/internal';
 import type { ReplicatedOptions } from 'flotilla/replication';
 import { type Endpoint, type Fleet, type Registry, staticRegistry } from 'flotilla/run';
+import { resourceDouble } from 'flotilla/testing';
 import {
 	type FailureKind,
 	framesOf,
@@ -21,11 +23,18 @@ import { LogBook } from '../machine/logs.ts';
 import type { Role } from '../machine/machine.ts';
 import { start } from '../machine/machine-app.ts';
 import { formerInstance, registryViewOf } from '../machine/registry-view.ts';
+import { addResourceDouble } from '../machine/resource-doubles.ts';
 import { SimulatedBroker } from '../machine/simulated-broker.ts';
-import { apiOf, originOf, WebDoubles, type WebHandler } from '../machine/web-doubles.ts';
+import {
+	apiOf,
+	originOf,
+	resourceOrigin,
+	WebDoubles,
+	type WebHandler,
+} from '../machine/web-doubles.ts';
 import type { LoadOptions } from '../modules/load-options.ts';
 import { SimulatedNetwork } from '../network/simulated-network.ts';
-import { captureCallSite } from '../recording/call-site.ts';
+import { type CallSite, captureCallSite } from '../recording/call-site.ts';
 import { recordedDatabases } from '../recording/recorded-database.ts';
 import { textOf } from '../recording/recording.ts';
 import { isFailedRequest } from '../recording/records.ts';
@@ -167,6 +176,8 @@ export class SimulatedWorld implements World {
 			describeBytes: describeFrames,
 		});
 		this.#doubles = new WebDoubles(kernel, this.#network);
+		for (const listed of resourcesOf(parts.app).filter((one) => one['~double']))
+			addResourceDouble(this.#doubles, listed);
 		this.broker = new SimulatedBroker(this.#doubles, (ms) => this.sleep(ms));
 		this.#monitor = new CallMonitor(parts.app, (message) =>
 			this.fail('always', 'a response belongs to its request', message),
@@ -339,13 +350,19 @@ export class SimulatedWorld implements World {
 	}
 
 	/** Implements `fetch` for processes: sends requests to the doubles of the scenario. */
-	fetch(process: SimulatedProcess, request: Request, body?: string): Promise<Response> {
+	fetch(
+		process: SimulatedProcess,
+		request: Request,
+		body?: string,
+		site?: CallSite,
+	): Promise<Response> {
 		const { recording, coverage } = this.#observer;
 		const action = recording.act({
 			kind: 'fetch',
 			target: targetOf(request, body),
 			input: undefined,
 			options: idempotencyKeyOf(request.headers, body),
+			...(site && { site }),
 		});
 		this.#guesses?.serve(request, action);
 		const guessed = action && this.#guesses?.originOf(action);
@@ -381,6 +398,11 @@ export class SimulatedWorld implements World {
 		}
 		addApiDouble(this.#doubles, server, handlers as AnyApiHandlers);
 		return { machine: originOf(server) };
+	}
+
+	resource(real: Resource, methods: object): { readonly machine: string } {
+		addResourceDouble(this.#doubles, resourceDouble(real, methods));
+		return { machine: resourceOrigin(real.name) };
 	}
 
 	nowMs(): number {

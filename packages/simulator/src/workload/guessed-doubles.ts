@@ -2,7 +2,7 @@ import { type Contract, isFlotillaError } from 'flotilla';
 import type { RandomSource } from 'flotilla/engine';
 import type { Operation } from 'flotilla/internal';
 import { addApiDouble } from '../machine/api-doubles.ts';
-import { doubleExample, originOf, type WebDoubles } from '../machine/web-doubles.ts';
+import { doubleExample, originOf, resourceOf, type WebDoubles } from '../machine/web-doubles.ts';
 import { type CallSite, captureCallSite, linesOf } from '../recording/call-site.ts';
 import { withoutMessages } from '../recording/logged-fields.ts';
 import type { Recording } from '../recording/recording.ts';
@@ -58,7 +58,8 @@ export class GuessedDoubles {
 	/** Called before each request. @param action Absent outside of a handler. */
 	serve({ url, headers }: Request, action: Action | undefined): void {
 		const { origin } = new URL(url);
-		if (origin === 'null') return;
+		// Nothing describes the results of a resource, so its missing double fails the run.
+		if (origin === 'null' || resourceOf(origin) !== undefined) return;
 		if (!this.#doubles.has(origin)) {
 			this.#origins.push(origin);
 			this.#doubles.add(origin, respond);

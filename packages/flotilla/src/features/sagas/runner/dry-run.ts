@@ -8,7 +8,7 @@ import type { SagaCalls, SagaCallsParts } from './step-calls.ts';
 
 interface DryRun {
 	readonly saga: StoredSaga['saga'];
-	/** Of this run alone. */
+	/** No other run may use them. */
 	readonly calls: SagaCalls;
 	readonly entries: readonly Entry[];
 	readonly probe?: AttemptParts['probe'];

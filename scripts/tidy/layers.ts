@@ -63,6 +63,7 @@ export const LAYERS: Readonly<Record<string, readonly string[]>> = {
 		'coverage',
 		'scenario',
 		'workload',
+		'oracles',
 		'simulation',
 		'findings',
 		'batch',

@@ -4,17 +4,14 @@ export interface Bug {
 	/** The directory of the app. */
 	readonly app: string;
 	readonly kind: string;
+	/** Whether it needs overlapping work, a crash or a retry. Otherwise it is sequential. */
+	readonly isConcurrent?: true;
 	readonly description: string;
 	/** Relative to the directory of the app. */
 	readonly file: string;
 	/** Occurs exactly once in the file. */
 	readonly find: string;
 	readonly replace: string;
-	/**
-	 * A piece of the faulty line that occurs exactly once in the changed file. For a missing
-	 * statement, a piece of the statement beside which it is missing.
-	 */
-	readonly faulty: string;
 }
 
 /** Written down before the simulator was tried on them, without reading its code. */
@@ -22,6 +19,7 @@ export const bugs: readonly Bug[] = [
 	{
 		name: 'reserve-checks-before-transaction',
 		app: 'bikeshare',
+		isConcurrent: true,
 		kind: 'check-then-act',
 		description:
 			'Availability is checked before the transaction, so a bike is reserved twice, or while somebody rides it.',
@@ -32,11 +30,11 @@ export const bugs: readonly Bug[] = [
 		replace: `const bike = await read((t) => find(t, bikeId));
 			if (bike?.state !== 'available') throw errors.unavailable({ bikeId });
 			return tx(async (t) => {`,
-		faulty: 'await read((t) => find(t, bikeId))',
 	},
 	{
 		name: 'dock-counts-before-transaction',
 		app: 'bikeshare',
+		isConcurrent: true,
 		kind: 'check-then-act',
 		description: 'Free docks are counted before the transaction, so two bikes get the last one.',
 		file: 'bikes.ts',
@@ -45,11 +43,11 @@ export const bugs: readonly Bug[] = [
 		replace: `const isFree = await read((t) => hasRoom(t, stationId, bikeId));
 			if (!isFree) throw errors.noFreeDock({ stationId });
 			await tx(async (t) => {`,
-		faulty: 'const isFree = await read(',
 	},
 	{
 		name: 'top-up-from-stale-balance',
 		app: 'bikeshare',
+		isConcurrent: true,
 		kind: 'lost update',
 		description:
 			'A top-up adds to a balance that it read earlier, and overwrites a fare or another top-up.',
@@ -58,7 +56,6 @@ export const bugs: readonly Bug[] = [
 				const wallet = await walletOf(t, rider);`,
 		replace: `const wallet = await read((t) => walletOf(t, rider));
 			return tx(async (t) => {`,
-		faulty: 'await read((t) => walletOf(t, rider))',
 	},
 	{
 		name: 'deposit-not-released',
@@ -70,7 +67,6 @@ export const bugs: readonly Bug[] = [
 					compensateWith: ({ wallets }) => wallets.releaseDeposit({ rideId }),
 				});`,
 		replace: "s.step('deposit', hold);",
-		faulty: "s.step('deposit', hold)",
 	},
 	{
 		name: 'ride-ends-at-every-docking',
@@ -81,18 +77,17 @@ export const bugs: readonly Bug[] = [
 		file: 'rides.ts',
 		find: `and bike_id = \${bikeId} and state in ('starting', 'riding')\``,
 		replace: `and bike_id = \${bikeId}\``,
-		faulty: `where id = \${lastRideId} and bike_id = \${bikeId}`,
 	},
 	{
 		name: 'balances-keyed-by-entry',
 		app: 'bikeshare',
+		isConcurrent: true,
 		kind: 'order assumed across keys',
 		description:
 			"Bookings are ordered by entry instead of by rider, so an older balance overwrites a newer one on the rider's home screen.",
 		file: 'contracts.ts',
 		find: "key: 'rider'",
 		replace: "key: 'entryId'",
-		faulty: "key: 'entryId'",
 	},
 	{
 		name: 'expiry-frees-any-bike',
@@ -103,29 +98,28 @@ export const bugs: readonly Bug[] = [
 		file: 'bikes.ts',
 		find: `where id = \${reservation.bikeId} and reservation_id = \${reservation.reservationId}\``,
 		replace: `where id = \${reservation.bikeId}\``,
-		faulty: `where id = \${reservation.bikeId}`,
 	},
 	{
 		name: 'ride-id-outside-step',
 		app: 'bikeshare',
+		isConcurrent: true,
 		kind: 'nondeterministic saga',
 		description:
 			'The id of the ride is random and made outside a step, so a resumed saga continues with another one.',
 		file: 'rides.ts',
 		find: 'const rideId = context.commandId;',
 		replace: 'const rideId = crypto.randomUUID();',
-		faulty: 'crypto.randomUUID()',
 	},
 	{
 		name: 'late-step-reopens-ride',
 		app: 'bikeshare',
+		isConcurrent: true,
 		kind: 'late write',
 		description:
 			'The last step of the saga reopens a ride that has ended in the meantime, and its rider cannot start another.',
 		file: 'rides.ts',
 		find: `where id = \${rideId} and state = 'starting'\``,
 		replace: `where id = \${rideId}\``,
-		faulty: "update rides set state = 'riding'",
 	},
 	{
 		name: 'duration-from-two-clocks',
@@ -136,11 +130,11 @@ export const bugs: readonly Bug[] = [
 		file: 'rides.ts',
 		find: 'Math.max(1, Math.ceil((emittedAtMs - ride.startedAtMs) / 60_000))',
 		replace: 'Math.ceil((emittedAtMs - ride.startedAtMs) / 60_000)',
-		faulty: 'const minutes = Math.ceil(',
 	},
 	{
 		name: 'submit-checks-before-transaction',
 		app: 'expenses',
+		isConcurrent: true,
 		kind: 'check-then-act',
 		description:
 			'The status is checked before the transaction, so a double click submits a claim twice and reserves its budget twice.',
@@ -155,11 +149,11 @@ export const bugs: readonly Bug[] = [
 				if (claim.status !== 'draft') throw errors.wrongStatus({ status: claim.status });
 				if (claim.totalMinor === 0) throw errors.empty({ claimId });
 				await tx(async (t) => {`,
-		faulty: 'await read((t) => find(t, claimId))',
 	},
 	{
 		name: 'total-from-stale-claim',
 		app: 'expenses',
+		isConcurrent: true,
 		kind: 'lost update',
 		description:
 			'An item is added to a total that was read earlier, so one of two concurrent items is never paid.',
@@ -172,7 +166,6 @@ export const bugs: readonly Bug[] = [
 				if (claim?.employee !== principal.subject) throw errors.notFound({ claimId });
 				if (claim.status !== 'draft') throw errors.wrongStatus({ status: claim.status });
 				return tx(async (t) => {`,
-		faulty: 'await read((t) => find(t, claimId))',
 	},
 	{
 		name: 'rejection-returns-normally',
@@ -183,18 +176,17 @@ export const bugs: readonly Bug[] = [
 		file: 'claims.ts',
 		find: "if (!isApproved) throw errors.denied({ reason: 'not approved' });",
 		replace: 'if (!isApproved) return;',
-		faulty: 'if (!isApproved) return;',
 	},
 	{
 		name: 'transfer-expects-recorded-order',
 		app: 'expenses',
+		isConcurrent: true,
 		kind: 'order assumed across services',
 		description:
 			'The subscriber expects that the saga has recorded the order, so a claim whose transfer comes first never becomes paid.',
 		file: 'claims.ts',
 		find: "and status in ('approved', 'ordered') returning",
 		replace: "and status = 'ordered' returning",
-		faulty: "and status = 'ordered' returning",
 	},
 	{
 		name: 'projection-reads-clock',
@@ -205,11 +197,11 @@ export const bugs: readonly Bug[] = [
 		file: 'claims.ts',
 		find: `\${event.emittedAtMs}`,
 		replace: `\${Date.now()}`,
-		faulty: `\${Date.now()}`,
 	},
 	{
 		name: 'batch-total-outside-transaction',
 		app: 'expenses',
+		isConcurrent: true,
 		kind: 'side effect in a transaction',
 		description:
 			'The total is summed in a variable outside the transaction, and doubles when the transaction runs again.',
@@ -218,7 +210,6 @@ export const bugs: readonly Bug[] = [
 					let totalMinor = 0;`,
 		replace: `let totalMinor = 0;
 				return tx(async (t) => {`,
-		faulty: 'let totalMinor = 0;',
 	},
 	{
 		name: 'timeout-counts-as-approval',
@@ -229,11 +220,11 @@ export const bugs: readonly Bug[] = [
 		file: 'claims.ts',
 		find: "if (claim?.status === 'approved') return true;",
 		replace: "if (claim?.status !== 'rejected') return true;",
-		faulty: "claim?.status !== 'rejected'",
 	},
 	{
 		name: 'unknown-outcome-counts-as-failure',
 		app: 'expenses',
+		isConcurrent: true,
 		kind: 'swallowed error',
 		description:
 			'Every error of the payout counts as a denial, so a claim whose response was lost is paid and can be submitted again.',
@@ -242,11 +233,11 @@ export const bugs: readonly Bug[] = [
 		replace: `s.step('order', () =>
 						call.payouts.try.order(payout).catch(() => ({ ok: false })),
 					);`,
-		faulty: '.catch(() => ({ ok: false }))',
 	},
 	{
 		name: 'shift-declared-idempotent',
 		app: 'expenses',
+		isConcurrent: true,
 		kind: 'non-idempotent retry',
 		description:
 			'A command that moves an amount is declared idempotent, so a retry moves it again.',
@@ -254,11 +245,11 @@ export const bugs: readonly Bug[] = [
 		find: "http: 'POST /budget-shifts',",
 		replace: `http: 'POST /budget-shifts',
 			idempotent: true,`,
-		faulty: 'idempotent: true',
 	},
 	{
 		name: 'budget-checked-before-transaction',
 		app: 'expenses',
+		isConcurrent: true,
 		kind: 'check-then-act',
 		description:
 			'The remaining budget is checked before the transaction, so concurrent claims exceed it.',
@@ -298,6 +289,5 @@ export const bugs: readonly Bug[] = [
 						values (\${tenant}, \${submissionId}, \${costCenter}, \${amountMinor}, 'held')\`;
 				});
 			},`,
-		faulty: 'const budget = await read(',
 	},
 ];

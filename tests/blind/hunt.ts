@@ -1,88 +1,93 @@
-import { readFileSync } from 'node:fs';
-import { type BatchFinding, type BatchOptions, runBatch } from '@flotilla/simulator';
+import { readdirSync, readFileSync } from 'node:fs';
+import { runSeed, type Simulation, simulation } from '@flotilla/simulator';
+import type { App } from 'flotilla';
 import type { Bug } from './bugs.ts';
-import { linesAround } from './lines-around.ts';
+import { renamerOf } from './renaming.ts';
 
-/** `app.ts` has no line of test code. */
-export type Entry = 'app.ts' | 'invariants.sim.ts';
+/** An app of this directory, perhaps with a bug and with meaningless names. */
+export interface Variant {
+	readonly app: string;
+	readonly bug?: Bug | undefined;
+	readonly isRenamed: boolean;
+}
 
 export interface Hunt {
-	readonly finding: BatchFinding | undefined;
-	readonly runs: number;
-	/** CPU seconds until a run has shown it, and until it has been shrunk and printed. */
-	readonly cpuSeconds: { readonly found: number; readonly printed: number };
-	/** Whether the finding names the faulty line, its statement, or a statement next to that. */
-	readonly namesLine: boolean;
+	/** The message and the name of the anomaly, in a simulation that has confirmed it. */
+	readonly anomaly: { readonly name: string; readonly message: string } | undefined;
+	readonly schedules: number;
+	readonly cpuSeconds: number;
 }
 
-const SEEDS = Array.from({ length: 20 }, (_, index) => index + 1);
-
-/** Runs what `flotilla sim` runs by default. */
-export function batchOf(app: string, entry: Entry): BatchOptions {
-	return { files: [import.meta.resolve(`./${app}/${entry}`)], seeds: SEEDS, steer: true, jobs: 1 };
-}
-
-/** Returns the file of a bug, with the bug in it. */
-export function planted({ name, app, file, find, replace, faulty }: Bug) {
-	const url = import.meta.resolve(`./${app}/${file}`);
-	const source = splitOnce(name, readFileSync(new URL(url), 'utf8'), find).join(replace);
-	return { url, source, offset: splitOnce(name, source, faulty)[0].length };
-}
-
-/**
- * Plants a bug, and stops at the first finding or warning.
- *
- * @param known The names of those that the app has without the bug.
- */
-export async function hunt(
-	bug: Bug,
-	batch: BatchOptions,
-	known: readonly string[] = [],
-): Promise<Hunt> {
-	const { url, source, offset } = planted(bug);
-	const before = process.cpuUsage();
-	const seconds = (): number => {
-		const { user, system } = process.cpuUsage(before);
-		return (user + system) / 1e6;
-	};
-	// No further seed runs while a finding is shrunk.
-	let lastRunSeconds = 0;
-	const ran = (): void => {
-		lastRunSeconds = seconds();
-	};
-	const stop = new AbortController();
-	let finding: BatchFinding | undefined;
-	const found = (one: BatchFinding): void => {
-		if (known.includes(one.failure.name)) return;
-		finding ??= one;
-		stop.abort();
-	};
-	const options = { replacements: new Map([[url, source]]) };
-	const { runs } = await runBatch({ ...batch, options, signal: stop.signal, on: { ran, found } });
-	const cpuSeconds = { found: lastRunSeconds, printed: seconds() };
-	const [first, last] = linesAround(source, offset);
-	const namesLine = linesNamed(finding, `${bug.app}/${bug.file}`).some(
-		(line) => line >= first && line <= last,
+/** Returns the sources of a variant, by URL. */
+export async function sourcesOf({
+	app,
+	bug,
+	isRenamed,
+}: Variant): Promise<ReadonlyMap<string, string>> {
+	const directory = new URL(`./${app}/`, import.meta.url);
+	const files = readdirSync(directory).filter((file) => !file.endsWith('.sim.ts'));
+	const texts = files.map((file) => readFileSync(new URL(file, directory), 'utf8'));
+	const original = isRenamed && ((await import(`${directory}app.ts`)) as { default: App }).default;
+	const rename = original ? renamerOf(original, texts) : (text: string) => text;
+	return new Map(
+		files.map((file, index) => {
+			const text = texts[index] as string;
+			return [
+				new URL(file, directory).href,
+				rename(file === bug?.file ? planted(text, bug) : text),
+			];
+		}),
 	);
-	return { finding, runs, cpuSeconds, namesLine };
 }
 
-function linesNamed(finding: BatchFinding | undefined, file: string): readonly number[] {
-	if (finding?.investigated === undefined) return [];
-	const { failure, report } = finding.investigated;
-	const steps = report.stories[`${failure.kind}: ${failure.name}`] ?? [];
-	const text = [
-		failure.message,
-		...steps.flatMap(({ source, caller }) => [source?.place, caller?.place]),
-	].join('\n');
-	return text
-		.split(`${file}:`)
-		.slice(1)
-		.map((rest) => Number.parseInt(rest, 10));
+/** Runs the oracles alone, as `flotilla sim` does after each of these seeds. */
+export async function hunt(variant: Variant, seeds: readonly number[]): Promise<Hunt> {
+	const replacements = await sourcesOf(variant);
+	const app = import.meta.resolve(`./${variant.app}/app.ts`);
+	const generated = simulation(variant.app, app, {}, (world) => world.runWorkload());
+	const before = process.cpuUsage();
+	let schedules = 0;
+	let anomaly: Hunt['anomaly'];
+	for (const seed of seeds) {
+		const { oracles, failures } = await runSeed(generated, {
+			seed,
+			replacements,
+			oracles: 'search',
+		});
+		if (failures[0] !== undefined) throw new Error(`The search has failed: ${failures[0].message}`);
+		schedules += oracles?.schedules ?? 0;
+		if (oracles?.counterexample === undefined) continue;
+		const confirmed = await runSeed(generated, {
+			seed,
+			replacements,
+			oracles: oracles.counterexample,
+		});
+		anomaly = confirmed.failures.find(({ kind }) => kind === 'anomaly');
+		if (anomaly !== undefined) break;
+	}
+	const { user, system } = process.cpuUsage(before);
+	return { anomaly, schedules, cpuSeconds: (user + system) / 1e6 };
 }
 
-function splitOnce(name: string, source: string, piece: string): readonly [string, string] {
-	const [before = '', after, more] = source.split(piece);
-	if (after !== undefined && more === undefined) return [before, after];
-	throw new Error(`The bug '${name}' does not fit: its file must have this once:\n${piece}`);
+/** Returns the name of the first failure in ordinary runs with the invariants of the app. */
+export async function huntWithInvariants(
+	bug: Bug,
+	seeds: readonly number[],
+): Promise<string | undefined> {
+	const replacements = await sourcesOf({ app: bug.app, bug, isRenamed: false });
+	const module: object = await import(`./${bug.app}/invariants.sim.ts`);
+	for (const seed of seeds) {
+		const { failures } = await runSeed(Object.values(module)[0] as Simulation, {
+			seed,
+			replacements,
+		});
+		if (failures[0] !== undefined) return `${failures[0].kind}: ${failures[0].name}`;
+	}
+	return undefined;
+}
+
+function planted(source: string, { name, find, replace }: Bug): string {
+	const [before, after, more] = source.split(find);
+	if (after !== undefined && more === undefined) return before + replace + after;
+	throw new Error(`The bug '${name}' does not fit: its file must have this once:\n${find}`);
 }

@@ -13,6 +13,7 @@ export type {
 } from './batch/results.ts';
 export { type SimTestsOptions, simTests } from './batch/sim-tests.ts';
 export type { CoverageItem } from './coverage/coverage.ts';
+export type { Comparisons } from './findings/anomalies.ts';
 export type { InvestigateOptions, Replay } from './findings/attempts.ts';
 export { type Interleavings, type Replayed, replayRegression } from './findings/interleavings.ts';
 export { type Finding, investigate } from './findings/investigate.ts';
@@ -44,6 +45,13 @@ export type { ApiHandlers } from './machine/api-doubles.ts';
 export type { SimulatedLogRecord } from './machine/logs.ts';
 export type { BrokerOfWorld } from './machine/simulated-broker.ts';
 export type { WebHandler } from './machine/web-doubles.ts';
+export type {
+	Counterexample,
+	OracleReport,
+	ReferenceCall,
+	ReferenceRequest,
+	TimerRequest,
+} from './oracles/counterexample.ts';
 export type { SourceLocation } from './recording/sources.ts';
 export { type History, history } from './scenario/history.ts';
 export type { ClientOptions, Effort, FaultsByHand, Scenario, World } from './scenario/scenario.ts';

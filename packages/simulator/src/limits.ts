@@ -17,6 +17,17 @@ export const limits = {
 	/** Other interleavings that are tried after the replay of a saved finding has passed, and their calls in all. */
 	interleavings: 48,
 	interleavedCalls: 400,
+	/** Generated calls of one search of the oracles, and the events that it may then spend on their schedules. */
+	referenceCalls: 240,
+	referenceEvents: 400_000,
+	/** Steps of one request before which the oracles pause it, and commits at which they let it crash. */
+	pausesOfRequest: 12,
+	/** Replays that shrink the calls before an anomaly. */
+	shrinkAttemptsOfAnomaly: 20,
+	/** The oracles search once for this many seeds of a batch. */
+	seedsOfSearch: 10,
+	/** The last events of a finding that are described. */
+	entriesOfFinding: 20_000,
 	/** Findings of one batch that are shrunk; further ones are only listed. */
 	findingsShrunk: 20,
 	/** Further seeds of a finding that are kept. */

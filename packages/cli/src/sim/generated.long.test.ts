@@ -54,6 +54,32 @@ test('a project without a scenario gets generated calls; its finding is saved an
 	});
 });
 
+test('a lost update fails without any option, is saved, and passes once it is fixed', async () => {
+	const visible = racing
+		.replace('{ errors: { full: Count } }', '{ output: Count, errors: { full: Count } }')
+		.replace(
+			/await tx.*/,
+			() => `return tx((t) => t.one(Count)\`update counter set n = \${n + 1} returning n\`);`,
+		);
+	await inDirectory({ ...files, 'app.ts': visible }, async (directory) => {
+		const few = ['sim', '--seeds', '1', '--jobs', '1', '--faults', 'none'];
+		const { code, stdout } = await flotilla(directory, ...few);
+		assert.equal(code, 1, stdout);
+		assert.match(
+			stdout,
+			/anomaly: race in counter@1\/add\n[\s\S]*read +app\.ts:11 .*\n +written +app\.ts:13 /,
+		);
+		assert.match(stdout, /^\d+ schedules compared with serial orders\n1 finding$/m);
+		assert.doesNotMatch(stdout, /warning/);
+		const [, saved = ''] = /Replay: +npx flotilla sim (regressions\S+)/.exec(stdout) ?? [];
+		const replayed = await flotilla(directory, 'sim', saved);
+		assert.deepEqual([replayed.code, /which has come back/.test(replayed.stdout)], [1, true]);
+
+		writeFileSync(join(directory, 'app.ts'), visible.replace(/\$\{n \+ 1\}/, 'n + 1'));
+		assert.equal((await flotilla(directory, 'sim', saved)).code, 0);
+	});
+});
+
 test('a warning names its lines, saves no regression, and fails only with --strict', async () => {
 	await inDirectory(files, async (directory) => {
 		const few = ['--seeds', '1', '--faults', 'none'];

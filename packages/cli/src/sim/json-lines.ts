@@ -55,6 +55,10 @@ export class JsonLines implements View {
 				firstSeed: seeds[0],
 				lastSeed: seeds.at(-1),
 				...sums,
+				comparisons: sums.comparisons.map(({ simulation, ...own }) => ({
+					...placeOf(simulation),
+					...own,
+				})),
 				findings: findings.map((finding) => this.#found(finding)),
 				warnings: warnings.map((warning) => this.#found(warning)),
 				never: never.map(({ simulation, name }) => ({ ...placeOf(simulation), name })),
@@ -78,7 +82,7 @@ export class JsonLines implements View {
 			calls: investigated?.calls ?? null,
 			remark: remark ?? null,
 			replay:
-				investigated?.calls && saved?.replay
+				(investigated?.calls ?? investigated?.counterexample) && saved?.replay
 					? regressionLine(saved.replay, this.#typed)
 					: replayLine(finding, this.#typed, saved),
 			regression: saved?.regression ?? (regression === undefined ? null : shownPath(regression)),

@@ -35,7 +35,9 @@ export function replayLine(
 	if (from !== undefined) words.push('--from', from);
 	if (rollout !== undefined) words.push('--rollout', ...rollout);
 	if (strict && simulation.name !== generatedName) words.push('--strict');
-	return [...words, '--trace'].map(shellWord).join(' ');
+	// A trace shows the run of the seed, not the search of the oracles.
+	if (investigated?.counterexample === undefined) words.push('--trace');
+	return words.map(shellWord).join(' ');
 }
 
 /** Returns the command that replays a saved finding. */

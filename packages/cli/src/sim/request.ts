@@ -112,6 +112,8 @@ export function requestOf(
 			},
 			...(regression !== undefined && { saved: { ...regression, path: resolve(path) } }),
 			steer: true,
+			// These repeat one run, or ask about two versions.
+			oracles: !trace && [regression, typed.only, typed.rollout].every((one) => one === undefined),
 			// With an explicit seed, or for a trace, only that seed runs.
 			regressions: typed.seed === undefined && !trace && regression === undefined,
 			...(beside !== undefined &&

@@ -18,6 +18,7 @@ import {
 	type SeedRun,
 	type SimulationName,
 } from '@flotilla/simulator';
+import { comparisonLines } from './comparison-lines.ts';
 import { caveatOf, coverageLines } from './coverage-lines.ts';
 import { regressionLine, replayLine } from './replay-line.ts';
 import { replayRemarksOf } from './replay-remarks.ts';
@@ -87,6 +88,9 @@ export class TextView implements View {
 
 	found(finding: BatchFinding): void {
 		this.#shrinking = '';
+		const { simulation, failure } = finding;
+		if (failure.kind === 'anomaly')
+			this.#failed.add(JSON.stringify([simulation, failure.kind, failure.name]));
 		const saved = saveFinding(finding, this.#request, (line) => this.output(line));
 		this.#progress.around(() => print(`\n${this.#textOf(finding, saved)}`));
 	}
@@ -166,7 +170,7 @@ function bodyOf({ simulation, seed, failure, investigated }: BatchFinding): stri
 
 function summaryOf(result: BatchResult, planned: number, { batch }: SimRequest): string {
 	// A saved finding makes only the few calls that it needs.
-	const coverage = batch.saved?.calls === undefined ? result.coverage : [];
+	const coverage = (batch.saved?.calls ?? batch.saved?.oracles) ? [] : result.coverage;
 	const {
 		runs,
 		findings,
@@ -186,6 +190,7 @@ function summaryOf(result: BatchResult, planned: number, { batch }: SimRequest):
 		`${done} in ${duration(realMs)}: ` +
 			`${quantity(events, 'event')}, ${rate(virtualMs / realMs)}x real time`,
 	];
+	lines.push(...comparisonLines(result));
 	if (findings.length > 0) {
 		lines.push(paint('red', quantity(findings.length, 'finding')), ...findings.map(lineOf));
 	} else if (warnings.length === 0) {

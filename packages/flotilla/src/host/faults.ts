@@ -73,6 +73,15 @@ export interface FaultPoints {
 	 * @param event The address of the event.
 	 */
 	deliveryDelayMs(subscriber: string, event: string): number;
+	/**
+	 * The delivery waits for the result, if there is one. It must not reject.
+	 *
+	 * @param event Has the address of the event, and its trace and principal as JSON.
+	 */
+	beforeDelivery?(
+		subscriber: string,
+		event: { readonly event: string; readonly context: string },
+	): Promise<void> | undefined;
 	/** Whether projections now read their logs in the opposite order. No handler may rely on the order between services. */
 	reversesLogs?(): boolean;
 }

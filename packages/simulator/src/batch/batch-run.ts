@@ -4,6 +4,7 @@ import { resolve } from 'node:path';
 import { dirname } from 'node:path/posix';
 import { fileURLToPath } from 'node:url';
 import { FlotillaError } from 'flotilla';
+import { type Comparisons, searchAnomalies, sumOf } from '../findings/anomalies.ts';
 import { cutShortText, searchInterleavings } from '../findings/interleavings.ts';
 import { investigate, unshrunk } from '../findings/investigate.ts';
 import {
@@ -18,7 +19,13 @@ import { limits } from '../limits.ts';
 import type { Report } from '../simulation/report.ts';
 import { generatedName } from '../simulation/simulation.ts';
 import { Findings, type OpenFinding } from './findings.ts';
-import type { BatchOptions, BatchResult, SeedRun, SimulationName } from './results.ts';
+import type {
+	BatchFinding,
+	BatchOptions,
+	BatchResult,
+	SeedRun,
+	SimulationName,
+} from './results.ts';
 import type { Lost } from './seed-worker.ts';
 import { Tally } from './tally.ts';
 import { WorkerPool } from './worker-pool.ts';
@@ -29,6 +36,8 @@ interface Task {
 	readonly options: SeedOptions;
 	/** The saved finding that it replays. */
 	readonly regression?: SavedRegression;
+	/** Whether the oracles search after it. */
+	readonly isSearched?: boolean;
 }
 
 /** A run with fewer faults or another seed, which has failed. */
@@ -49,6 +58,7 @@ export class Batch {
 	readonly #skipped = new Set<SimulationName>();
 	/** The second run of a seed, by its first. It has the stories of all its findings, also of those that wait when the batch stops. */
 	readonly #secondRuns = new WeakMap<Report, Report>();
+	readonly #comparisons = new Map<SimulationName, Comparisons>();
 	#error: unknown;
 
 	constructor(options: BatchOptions) {
@@ -90,8 +100,12 @@ export class Batch {
 			...this.#tally.sums,
 			findings: this.#findings.inOrderOf(this.#simulations),
 			never: this.#seeded.flatMap((simulation) => this.#tally.neverIn(simulation)),
-			warnings: this.#warnings.inOrderOf(this.#simulations),
+			warnings: this.#warnings.inOrderOf(this.#simulations).filter((one) => !this.#isProven(one)),
 			coverage: this.#tally.coverage,
+			comparisons: this.#simulations.flatMap((simulation) => {
+				const sums = this.#comparisons.get(simulation);
+				return sums ? { simulation, ...sums } : [];
+			}),
 			rolled: this.#simulations.filter((simulation) => this.#tally.hasRolled(simulation)),
 			neverCounts: this.#options.seeds.length >= limits.seedsThatShowAll,
 			realMs: performance.now() - startedMs,
@@ -191,7 +205,7 @@ export class Batch {
 
 	/** The seeds of one round. Its goals depend only on the earlier rounds, never on the order of the threads. */
 	*#tasks(seeds: readonly number[], earlierSeeds: number): Generator<Task> {
-		const { options, saved } = this.#options;
+		const { options, saved, oracles = false } = this.#options;
 		const goals = this.#seeded.map((one) => (earlierSeeds > 0 ? this.#tally.goalsOf(one) : []));
 		for (const [place, simulation] of this.#seeded.entries()) {
 			const own = goals[place] ?? [];
@@ -202,6 +216,10 @@ export class Batch {
 					simulation,
 					options: { ...(focus !== undefined && { focus }), ...options, seed },
 					...(saved && { regression: saved }),
+					isSearched:
+						oracles &&
+						options?.from === undefined &&
+						(earlierSeeds + index) % limits.seedsOfSearch === 0,
 				};
 			}
 		}
@@ -266,8 +284,26 @@ export class Batch {
 		}
 	}
 
+	async #search({ simulation, options }: Task): Promise<void> {
+		const run = async (own: SeedOptions): Promise<Report | string> => {
+			const result = await this.#pool.ask({ kind: 'run', ...simulation, options: own });
+			return result.kind === 'ran' ? result.report : 'message' in result ? result.message : '';
+		};
+		const sums = await searchAnomalies(options, run, async (report, own) => {
+			const { seed, failures } = report;
+			const { finding, isNew } = this.#findings.add(
+				{ simulation, seed, failures },
+				failures[0] as Failure,
+			);
+			if (isNew) await this.#conclude(finding, report, own);
+		});
+		const earlier = this.#comparisons.get(simulation);
+		if (!this.#isStopped) this.#comparisons.set(simulation, earlier ? sumOf(earlier, sums) : sums);
+	}
+
 	/** Further seeds of its loop wait: taking turns with them would double the time until a story is printed. */
-	async #ended(run: SeedRun, { options, regression }: Task): Promise<void> {
+	async #ended(run: SeedRun, task: Task): Promise<void> {
+		const { options, regression } = task;
 		this.#tally.add(run);
 		this.#options.on?.ran?.(run);
 		const fresh: OpenFinding[] = [];
@@ -281,7 +317,24 @@ export class Batch {
 		}
 		// Stuck work is slow to shrink, and a warning of its run often names the cause.
 		if (fresh[0]?.failure.kind === 'eventually') fresh.push(fresh.shift() as OpenFinding);
-		for (const finding of fresh) await this.#conclude(finding, run.report, options);
+		let isSearchDue = task.isSearched === true && run.report?.isGenerated === true;
+		for (const finding of [...fresh, undefined]) {
+			// The search may prove what a warning only suspects.
+			if (isSearchDue && (finding === undefined || finding.failure.kind === 'warning')) {
+				isSearchDue = false;
+				if (!this.#isOver) await this.#search(task);
+			}
+			if (finding && !this.#isProven(finding)) await this.#conclude(finding, run.report, options);
+		}
+	}
+
+	/** Whether a warning says only that an anomaly is likely, which has been found. */
+	#isProven({ simulation, failure }: BatchFinding): boolean {
+		return this.#findings
+			.inOrderOf(this.#simulations)
+			.some(
+				(one) => one.simulation === simulation && failure.name === `suspected ${one.failure.name}`,
+			);
 	}
 
 	/** Shrinks a finding if possible, and reports it. */
@@ -291,7 +344,10 @@ export class Batch {
 		options: SeedOptions,
 	): Promise<void> {
 		let failed: FailedRerun | undefined;
-		if (
+		if (options.oracles && report) {
+			// The oracles have shrunk it already.
+			finding.investigated = withSelectionOf(options, unshrunk(report, finding.failure));
+		} else if (
 			(finding.failure.kind === 'warning' ? this.#warnings : this.#findings).count >
 			limits.findingsShrunk
 		) {

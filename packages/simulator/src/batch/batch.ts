@@ -25,6 +25,7 @@ export function runBatch(options: BatchOptions): Promise<BatchResult> {
 		regressions: true,
 		regressionsOfApp: true,
 		steer: true,
+		oracles: true,
 		options: true,
 		saved: true,
 		jobs: true,

@@ -1,4 +1,5 @@
 import type { CoverageItem } from '../coverage/coverage.ts';
+import type { Comparisons } from '../findings/anomalies.ts';
 import type { Replay } from '../findings/attempts.ts';
 import type { Interleavings } from '../findings/interleavings.ts';
 import type { Finding } from '../findings/investigate.ts';
@@ -84,6 +85,11 @@ export interface BatchOptions {
 	 * Default: `false`.
 	 */
 	readonly steer?: boolean;
+	/**
+	 * Whether the oracles search for anomalies after the first seed of each generated workload, and after every tenth one from there.
+	 * They do not with the option `from`. Default: `false`.
+	 */
+	readonly oracles?: boolean;
 	/** The options for each seed. */
 	readonly options?: Omit<SeedOptions, 'seed'>;
 	/** The saved finding that `seeds` and `options` replay, if the batch does nothing else. */
@@ -141,6 +147,8 @@ export interface BatchResult {
 	readonly never: readonly NeverHappened[];
 	/** The sums over all runs. An item with the count 0 is not tested. */
 	readonly coverage: readonly CoverageItem[];
+	/** One for each simulation in which the oracles have searched. */
+	readonly comparisons: readonly (Comparisons & { readonly simulation: SimulationName })[];
 	/** The simulations in which the new version handled a call during its `rollout`. */
 	readonly rolled: readonly SimulationName[];
 	/**

@@ -75,6 +75,7 @@ export function simTests(file: string, options: SimTestsOptions = {}): void {
 		files: [pathToFileURL(path).href],
 		seeds: seedsFrom(seeds),
 		regressions: true,
+		oracles: true,
 		on: progressLines(title),
 		shrinkAttemptsMax: SHRINK_ATTEMPTS,
 		...(jobs !== undefined && { jobs }),

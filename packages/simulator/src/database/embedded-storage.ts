@@ -52,7 +52,7 @@ export class EmbeddedStorage {
 			{ declaration, rerunShare = 0, limits = defaultLimits }: OpenDatabaseOptions,
 		): SqliteFile => {
 			this.#user = process;
-			const writer = traced(this.#kernel, process, this.#file(name).connect());
+			const writer = traced(this.#kernel, process, this.file(name).connect());
 			engine.makeDurable(writer);
 			const rerun = (): boolean => process.random.next() < rerunShare;
 			return {
@@ -76,11 +76,11 @@ export class EmbeddedStorage {
 	}
 
 	rows(name: string, sql: string, values: readonly SqliteValue[]): readonly SqlRow[] {
-		return this.#file(name).rows(sql, values);
+		return this.file(name).rows(sql, values);
 	}
 
 	onCommit(name: string, listener: () => void): void {
-		this.#file(name).onCommit(listener);
+		this.file(name).onCommit(listener);
 	}
 
 	/**
@@ -100,7 +100,7 @@ export class EmbeddedStorage {
 		for (const file of this.#files.values()) file.close();
 	}
 
-	#file(name: string): SimulatedSqlite {
+	file(name: string): SimulatedSqlite {
 		const surroundings = { wallMs: () => this.#wallMs(), uint32: () => this.#random.uint32() };
 		return this.#files.getOrInsertComputed(
 			name,

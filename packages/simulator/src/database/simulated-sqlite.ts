@@ -127,6 +127,13 @@ export class SimulatedSqlite {
 		return this.#connection === undefined ? read() : this.#connection.withoutOpenWrites(read);
 	}
 
+	/** Like `rows`, for a query of the simulator itself whose result is not worth keeping. */
+	committedRows(sql: string): readonly SqlRow[] {
+		const read = () =>
+			this.#prepared.getOrInsertComputed(sql, () => this.#database.prepare(sql)).all();
+		return this.#connection === undefined ? read() : this.#connection.withoutOpenWrites(read);
+	}
+
 	#read(sql: string, values: readonly SqliteValue[]): readonly SqlRow[] {
 		const prepare = () => this.#prepared.getOrInsertComputed(sql, () => this.#prepareOne(sql));
 		const select = (): SqlRow[] => prepare().all(...values) as SqlRow[];

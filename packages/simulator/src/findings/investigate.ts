@@ -1,5 +1,7 @@
 import { COULD_NOT_RUN, type Failure } from '../kernel/assertions.ts';
 import type { FaultRecord } from '../kernel/fault-decisions.ts';
+import { limits } from '../limits.ts';
+import type { Counterexample } from '../oracles/counterexample.ts';
 import type { Report } from '../simulation/report.ts';
 import type { ScriptedCall } from '../workload/script/script.ts';
 import { Attempts, type InvestigateOptions, type Replay, type Rerun, sameIn } from './attempts.ts';
@@ -19,6 +21,8 @@ export interface Finding {
 	readonly only?: readonly string[];
 	/** For a generated workload: the calls that replay the failure. Absent if it needs the generator. */
 	readonly calls?: readonly ScriptedCall[];
+	/** For an anomaly: the requests that replay it, as the option `oracles`. */
+	readonly counterexample?: Counterexample;
 	/** The faults of the shrunk run, in order. */
 	readonly faults: readonly FaultRecord[];
 	/** The number of faults before shrinking. */
@@ -33,9 +37,6 @@ export interface Finding {
 	/** The report of the shrunk run, with a description of its last events. */
 	readonly report: Report;
 }
-
-/** How many of the last events of a finding are described. */
-const ENTRIES = 20_000;
 
 /**
  * Finds the cause of a failure. For a generated workload, it looks for a few of its calls that fail in the same way. Otherwise it
@@ -59,7 +60,7 @@ export async function investigate(
 		(await withFewCalls(needsScript ? await rerun({ entries: 1 }) : first, attempts)) ??
 		(await withoutFaults({ seed: first.seed }, attempts)) ??
 		(await withFewFaults({ seed: first.seed }, first, attempts));
-	const report = await rerun({ ...shrunk, entries: ENTRIES });
+	const report = await rerun({ ...shrunk, entries: limits.entriesOfFinding });
 	const replayed = sameIn(report, failure) ?? failure;
 	const { faults } = report;
 	const faultsBefore = first.faults.length;

@@ -83,8 +83,8 @@ test('no directory means no regressions; a broken or newer file is rejected by n
 		assert.deepEqual(readRegressions(join(directory, 'none'), 'the shop'), []);
 		writeFileSync(join(directory, 'a.json'), '{');
 		assert.throws(() => readRegressions(directory, 'the shop'), /a\.json is not a regression/);
-		writeFileSync(join(directory, 'a.json'), '{"version":4}');
-		assert.throws(() => readRegressions(directory, 'the shop'), /a\.json has the version 4/);
+		writeFileSync(join(directory, 'a.json'), '{"version":5}');
+		assert.throws(() => readRegressions(directory, 'the shop'), /a\.json has the version 5/);
 		writeFileSync(join(directory, 'a.json'), '{"version":1,"simulation":"x","seed":1.5,"only":[]}');
 		assert.throws(() => readRegressions(directory, 'the shop'), /something is missing/);
 	});

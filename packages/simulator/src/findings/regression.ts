@@ -5,6 +5,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { readTextFile } from 'flotilla/internal';
 import type { Failure } from '../kernel/assertions.ts';
 import { truncated } from '../kernel/truncated.ts';
+import { type Counterexample, isCounterexample } from '../oracles/counterexample.ts';
 import type { FaultSelection } from '../scenario/swarm.ts';
 import type { SimulateOptions } from '../simulation/options.ts';
 import { areScriptedCalls, type ScriptedCall } from '../workload/script/script.ts';
@@ -16,7 +17,7 @@ const MESSAGE_MAX = 10_000;
 /** A saved finding, which later runs replay: JSON in `regressions/` beside the scenario. */
 export interface Regression {
 	/** The format. Each one only adds optional fields to the one before. */
-	readonly version: 1 | 2 | 3;
+	readonly version: 1 | 2 | 3 | 4;
 	/** The name of the simulation. */
 	readonly simulation: string;
 	readonly seed: number;
@@ -42,6 +43,8 @@ export interface Regression {
 	readonly found: { readonly kind: string; readonly name: string; readonly message: string };
 	/** For a generated workload: the calls to replay. Default: those that the seed generates. */
 	readonly calls?: readonly ScriptedCall[];
+	/** For an anomaly: the requests whose schedules to compare. */
+	readonly oracles?: Counterexample;
 }
 
 /** A regression that was read from a directory. */
@@ -74,10 +77,11 @@ export function saveRegression(
 	> = {},
 ): string {
 	const finding = found.firstSeed === undefined ? found : withoutData(found);
-	const { seed, only, calls, failure } = finding;
+	const { seed, only, calls, counterexample, failure } = finding;
 	const { kind, name } = failure;
 	const regression: Regression = {
-		version: 3,
+		// An earlier release would ignore a counterexample, and pass.
+		version: counterexample ? 4 : 3,
 		simulation,
 		seed,
 		...(only !== undefined && { only }),
@@ -90,6 +94,7 @@ export function saveRegression(
 		...(snapshotTakenAt !== undefined && { snapshotTakenAt }),
 		found: { kind, name, message: truncated(failure.message, MESSAGE_MAX) },
 		...(calls !== undefined && { calls }),
+		...(counterexample !== undefined && { oracles: counterexample }),
 	};
 	const text = `${JSON.stringify(regression, keepInfinity, '\t')}\n`;
 	const stem = join(directory, findingFileName(simulation, finding));
@@ -178,9 +183,10 @@ export function replayOptionsOf({
 	focus,
 	engine,
 	calls,
+	oracles,
 }: Regression): Pick<
 	Regression,
-	'seed' | 'only' | 'calls' | 'forMs' | 'faults' | 'limits' | 'focus' | 'engine'
+	'seed' | 'only' | 'calls' | 'oracles' | 'forMs' | 'faults' | 'limits' | 'focus' | 'engine'
 > {
 	return {
 		seed,
@@ -191,6 +197,7 @@ export function replayOptionsOf({
 		...(focus !== undefined && { focus }),
 		...(engine !== undefined && { engine }),
 		...(calls !== undefined && { calls }),
+		...(oracles !== undefined && { oracles }),
 	};
 }
 
@@ -204,8 +211,8 @@ export function readRegression(path: string): Regression {
 	}
 	if (typeof value?.version !== 'number')
 		throw new TypeError(`${path} is not a regression: it has no number as its version.`);
-	if (value.version !== 1 && value.version !== 2 && value.version !== 3) {
-		throw new TypeError(`${path} has the version ${value.version}; this simulator reads 1 to 3.`);
+	if (![1, 2, 3, 4].includes(value.version)) {
+		throw new TypeError(`${path} has the version ${value.version}; this simulator reads 1 to 4.`);
 	}
 	const { simulation, seed, only = [], calls = [], forMs = 0, module = '' } = value;
 	const isWhole =
@@ -214,7 +221,8 @@ export function readRegression(path: string): Regression {
 		Number.isSafeInteger(seed) &&
 		Number.isSafeInteger(forMs) &&
 		Array.isArray(only) &&
-		areScriptedCalls(calls);
+		areScriptedCalls(calls) &&
+		(value.oracles === undefined || isCounterexample(value.oracles));
 	if (!isWhole)
 		throw new TypeError(`${path} is not a regression: something is missing or has the wrong type.`);
 	return value as Regression;

@@ -1,10 +1,11 @@
+import type { Failure } from '../kernel/assertions.ts';
 import type { AppUrl, SimulateOptions } from '../simulation/options.ts';
 import type { Report } from '../simulation/report.ts';
 import { bearsRestarts, versionsOf } from '../simulation/rollout.ts';
 import { simulate } from '../simulation/simulate.ts';
 import type { Simulation } from '../simulation/simulation.ts';
 import type { Rerun } from './attempts.ts';
-import { type Finding, investigate } from './investigate.ts';
+import { type Finding, investigate, unshrunk } from './investigate.ts';
 
 /** The options for one seed of a simulation. They override its own, except `limits`, which its own override. */
 export type SeedOptions = Pick<SimulateOptions, 'seed'> &
@@ -13,6 +14,7 @@ export type SeedOptions = Pick<SimulateOptions, 'seed'> &
 			SimulateOptions,
 			| 'only'
 			| 'calls'
+			| 'oracles'
 			| 'focus'
 			| 'warnings'
 			| 'settings'
@@ -55,13 +57,20 @@ export async function investigateSeed(
 	report: Report,
 	shrinking?: Parameters<typeof investigate>[2],
 ): Promise<Finding> {
+	// The oracles have shrunk it already.
+	if (options.oracles)
+		return withSelectionOf(
+			options,
+			unshrunk(report, shrinking?.failure ?? (report.failures[0] as Failure)),
+		);
 	const rerun: Rerun = (more) => runSeed(simulation, { ...options, ...more });
 	return withSelectionOf(options, await investigate(report, rerun, shrinking));
 }
 
 /** If shrinking has removed nothing, a replay still needs the faults and the calls of the first run. */
-export function withSelectionOf({ only, calls }: SeedOptions, finding: Finding): Finding {
-	return { ...(only && { only }), ...(calls && { calls }), ...finding };
+export function withSelectionOf({ only, calls, oracles }: SeedOptions, finding: Finding): Finding {
+	const counterexample = typeof oracles === 'object' && { counterexample: oracles };
+	return { ...(only && { only }), ...(calls && { calls }), ...counterexample, ...finding };
 }
 
 /** Returns each `sometimes` of a batch that never happened. */

@@ -128,10 +128,15 @@ function printNewWarnings(subject: Simulation, report: Report, printed: Set<stri
 	}
 }
 
-function replayHint({ name }: Simulation, { seed, only, calls, failure }: Finding): string {
+function replayHint(
+	{ name }: Simulation,
+	{ seed, only, calls, counterexample, failure }: Finding,
+): string {
+	const oracles =
+		counterexample === undefined ? '' : ` oracles: ${JSON.stringify(counterexample)},`;
 	const script = calls === undefined ? '' : ` calls: ${JSON.stringify(calls)},`;
 	const faults = only === undefined ? '' : ` only: ${JSON.stringify(only)},`;
 	const warnings = failure.kind === 'warning' ? ' warnings: true,' : '';
-	const options = `{ seed: ${seed},${faults}${script}${warnings} entries: 1000 }`;
+	const options = `{ seed: ${seed},${faults}${script}${oracles}${warnings} entries: 1000 }`;
 	return `  Replay '${name}': simulate(app, ${options}, scenario)`;
 }

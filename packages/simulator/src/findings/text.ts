@@ -49,7 +49,9 @@ export function findingText(name: string, finding: Finding, lineLength = 150): s
 	return [
 		`${name}: ${failure.kind}: ${failure.name}`,
 		`  ${shortMessageOf(finding).replaceAll('\n', '\n  ')}`,
-		`  seed ${seed}, after ${Math.round(failure.atMs)} virtual ms`,
+		finding.counterexample
+			? `  seed ${seed}`
+			: `  seed ${seed}, after ${Math.round(failure.atMs)} virtual ms`,
 		'',
 		...callLinesOf(finding, lineLength),
 		`  ${takesText(finding)}`,

@@ -129,6 +129,7 @@ export function faultText({ fault, text }: FaultRecord): string {
 /** Says which faults a finding needs. */
 export function takesText(finding: Finding): string {
 	const { only, faults: struck, faultsBefore } = finding;
+	if (finding.counterexample) return 'It happens in one process, without any other fault.';
 	const count = `${struck.length} fault${struck.length === 1 ? '' : 's'}`;
 	if (!hasFewFaults(finding))
 		return `It was not shrunk below ${count}. Any that struck the machines of its story are marked there.${adviceOf(finding)}`;

@@ -29,6 +29,8 @@ export type FailureKind =
 	| 'no progress'
 	/** A handler threw an undeclared error that no fault explains. */
 	| 'crash'
+	/** Requests have had an outcome that the same code does not give them one at a time. */
+	| 'anomaly'
 	/** A process threw an error that nothing caught. */
 	| 'unhandled'
 	/** Code tried to use the real world. */

@@ -25,6 +25,10 @@ export class Latest<T> {
 		if (this.#items.length >= this.#limit * 2) this.#items.splice(0, this.#limit);
 		this.#items.push(item);
 	}
+
+	clear(): void {
+		this.#items.length = 0;
+	}
 }
 
 /** Returns an object with the same keys, and mapped values. */

@@ -118,9 +118,10 @@ export class Scheduler {
 		}
 	}
 
-	/** Most timeouts are cancelled long before they are due. */
+	/** Most timeouts are cancelled long before they are due. Those of a dead process would keep all its memory. */
 	#sweep(): void {
-		for (const entry of this.#later.takeAll()) if (entry.run !== undefined) this.#later.push(entry);
+		for (const entry of this.#later.takeAll())
+			if (entry.run !== undefined && entry.owner?.alive !== false) this.#later.push(entry);
 		this.#sweepAtSize = Math.max(SWEEP_SIZE_MIN, 2 * this.#later.size);
 	}
 

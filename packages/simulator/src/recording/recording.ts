@@ -137,6 +137,12 @@ export class Recording {
 		this.#kernel.onTimeout = (timeout) => this.#timeoutSet(timeout);
 	}
 
+	/** Drops the handlers and transactions so far, when the databases go back to an earlier state. */
+	forget(): void {
+		for (const kept of [this.#runs, this.#transactions, this.skips, this.logs]) kept.clear();
+		this.#causes.clear();
+	}
+
 	within<T>(scope: Scope, work: () => T): T {
 		return scopes.run(scope, work);
 	}

@@ -146,6 +146,11 @@ export class Sources {
 		return other === undefined ? found : undefined;
 	}
 
+	/** Like `findFunction`, in the newest version of the app. */
+	findHandler(code: unknown): SourceLine | undefined {
+		return this.findFunction(code, this.#appUrls.at(-1) as string);
+	}
+
 	/** Yields the first match in each of the files and of all that they import, with the line in which it ends. */
 	*#search(
 		pattern: RegExp,

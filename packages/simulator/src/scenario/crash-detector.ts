@@ -80,6 +80,12 @@ export class CrashDetector {
 			return undefined;
 		// The handler did not throw this: the platform reports that its process ended.
 		if (isFlotillaError(error, 'FLOTILLA_WORK_CRASHED')) return undefined;
+		// It is the mistake of the caller, which gets the same object if it runs in this process.
+		if (
+			isFlotillaError(error, 'FLOTILLA_NONDETERMINISTIC_RETRY') &&
+			error.details.called === handler
+		)
+			return undefined;
 		const causes = causesOf(error);
 		const [line = ''] = messageOf(error).split('\n', 1);
 		const { nowMs } = this.#parts.kernel;

@@ -89,7 +89,8 @@ export class Observer {
 		this.recording = new Recording(parts.kernel, sources);
 		this.coverage = new Coverage(parts.app, parts.rows);
 		this.#lostUpdates = new LostUpdates(parts.rows);
-		if (parts.options.entries || parts.options.warnings) this.#startRecording();
+		if (parts.options.entries || parts.options.warnings || parts.options.oracles)
+			this.#startRecording();
 		if (parts.options.warnings) this.recording.onRead = () => 0;
 	}
 

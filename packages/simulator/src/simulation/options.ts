@@ -2,6 +2,7 @@ import { types } from 'node:util';
 import type { App } from 'flotilla';
 import { platformStates, resolveLimits } from 'flotilla/internal';
 import type { RunOptions } from 'flotilla/run';
+import { type Counterexample, isCounterexample } from '../oracles/counterexample.ts';
 import type { FaultSelection } from '../scenario/swarm.ts';
 import { areScriptedCalls, type ScriptedCall } from '../workload/script/script.ts';
 
@@ -68,6 +69,11 @@ export interface SimulateOptions {
 	/** The calls that `world.runWorkload` makes instead of generating them: those of a `Finding`. */
 	readonly calls?: readonly ScriptedCall[];
 	/**
+	 * Replaces the calls of `world.runWorkload` by those of the oracles, and ends the run after them. The app then runs in one process,
+	 * without faults. With `'search'`, the report may have a counterexample. With that, the run fails if the app still has its anomaly.
+	 */
+	readonly oracles?: 'search' | Counterexample;
+	/**
 	 * The name of a `CoverageItem` to steer the run towards: a state of the platform gets the faults that lead to it, and
 	 * a generated workload prefers an operation.
 	 */
@@ -128,6 +134,7 @@ const NAMES: Readonly<Record<keyof SimulateOptions, true>> = {
 	expectedErrors: true,
 	only: true,
 	calls: true,
+	oracles: true,
 	focus: true,
 	warnings: true,
 	entries: true,
@@ -165,6 +172,9 @@ export function checkOptions(options: SimulateOptions): void {
 		throw new TypeError(
 			"'calls' is not a list of the calls of a finding. For a number of calls, write world.runWorkload({ calls }).",
 		);
+	const { oracles = 'search' } = options;
+	if (oracles !== 'search' && !isCounterexample(oracles))
+		throw new TypeError("'oracles' is neither 'search' nor the counterexample of a finding.");
 	const { expectedErrors = [] } = options;
 	const isPattern = (one: unknown) =>
 		types.isRegExp(one) || (typeof one === 'string' && one !== '');
@@ -207,10 +217,13 @@ function checkEngine({ engine = 'sqlite', replicated }: SimulateOptions): void {
 	}
 }
 
-function checkFrom({ from, replicated }: SimulateOptions): void {
+function checkFrom({ from, replicated, oracles }: SimulateOptions): void {
 	if (from === undefined) return;
 	if (typeof from !== 'string' || from === '')
 		throw new TypeError("'from' is neither the path nor the URL of a snapshot.");
+	// A counterexample would copy values of its rows.
+	if (oracles)
+		throw new TypeError("'oracles' cannot start 'from' a snapshot. Leave out one of the two.");
 	if (replicated) {
 		throw new TypeError(
 			"'replicated' databases cannot start 'from' a snapshot. Leave out one of the two, or choose other simulations.",

@@ -4,6 +4,7 @@ import type { FaultRecord } from '../kernel/fault-decisions.ts';
 import type { TraceEntry } from '../kernel/trace.ts';
 import type { SimulatedLogRecord } from '../machine/logs.ts';
 import type { MessageRecord } from '../network/message-log.ts';
+import type { OracleReport } from '../oracles/counterexample.ts';
 import type { StoryStep } from '../story/story.ts';
 import type { Script } from '../workload/script/script.ts';
 
@@ -32,6 +33,8 @@ export interface Report {
 	readonly isGenerated: boolean;
 	/** The calls of that workload. Absent unless entries were requested. Also absent if the scenario has run several, or if an input is not plain JSON. */
 	readonly script?: Script;
+	/** Present if the option `oracles` is set, and the scenario has reached its workload. */
+	readonly oracles?: OracleReport;
 	/** The faults that struck, in order. */
 	readonly faults: readonly FaultRecord[];
 	/** How often each `sometimes` happened. */

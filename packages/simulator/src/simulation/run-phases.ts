@@ -115,6 +115,11 @@ export class RunPhases {
 		this.#done = true;
 	}
 
+	/** Ends the run without the rest of its scenario. */
+	end(): void {
+		this.#done = true;
+	}
+
 	async #conduct(): Promise<void> {
 		if (!(await this.#hasStarted())) return this.#failToStart('the start');
 		this.#hasBegun = true;

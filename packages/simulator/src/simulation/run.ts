@@ -17,21 +17,26 @@ import {
 } from './options.ts';
 import { borrowServers } from './postgres-servers.ts';
 import type { Report } from './report.ts';
+import { versionsOf } from './rollout.ts';
 import { SimulatedWorld } from './simulated-world.ts';
+import { referenceOptionsOf, requireRestorable } from './single-process.ts';
 import { startingPointOf } from './starting-point.ts';
 
 /** Runs a seed: prepares a world, drives it to its end, and returns the report; `undefined` if it was interrupted. */
 export async function runOnce(
-	app: AppUrl,
-	{ patience, ...options }: SimulateOptions & { readonly patience: number },
+	given: AppUrl,
+	{ patience, ...chosen }: SimulateOptions & { readonly patience: number },
 	scenario: Scenario,
 ): Promise<Report | undefined> {
+	const app = chosen.oracles ? versionsOf(given, chosen).new : given;
+	const options = chosen.oracles ? referenceOptionsOf(chosen) : chosen;
 	const { seed, entries = defaults.entries, faults = defaults.faults } = options;
 	selectFaults(faults);
 	const { urls, load, versions } = await inspectVersions(app, options);
 	const [inspected] = versions;
 	checkInstances(inspected, options);
 	checkFocus(inspected, options);
+	if (options.oracles) requireRestorable(inspected);
 	using loans = new DisposableStack();
 	const startingPoint = await startingPointOf(versions, options);
 	const postgres = startingPoint?.servers ?? (await borrowServers(versions, options, loans));

@@ -17,6 +17,7 @@ import { DatabaseMachine } from '../database/database-machine.ts';
 import { EmbeddedStorage, type OwnEngine } from '../database/embedded-storage.ts';
 import { PostgresEngine } from '../database/postgres-engine.ts';
 import { SimulatedConnection } from '../database/simulated-connection.ts';
+import type { SimulatedSqlite } from '../database/simulated-sqlite.ts';
 import { SqliteEngine } from '../database/sqlite-engine.ts';
 import { SimulatedDisk } from '../disk/simulated-disk.ts';
 import { clockOf } from '../kernel/clock.ts';
@@ -58,6 +59,8 @@ export class SimulatedHardware {
 	aimedDelayMs: FaultPoints['deliveryDelayMs'] = () => 0;
 	/** See `FaultPoints.reversesLogs`. A generated workload sets it. */
 	reversesLogs = false;
+	/** See `FaultPoints.beforeDelivery`. A run of the oracles sets it. */
+	beforeDelivery: FaultPoints['beforeDelivery'];
 	readonly #options: SimulatedHardwareOptions;
 	readonly #servers = new Map<string, DatabaseMachine>();
 	readonly #storages = new Map<string, EmbeddedStorage>();
@@ -92,6 +95,7 @@ export class SimulatedHardware {
 			faults: {
 				...faultPointsOf(kernel, process, (...delivery) => this.aimedDelayMs(...delivery)),
 				reversesLogs: () => this.reversesLogs,
+				beforeDelivery: (...delivery) => this.beforeDelivery?.(...delivery),
 			},
 			crypto: cryptographyOf(kernel, process),
 			disk: this.#disk(process.machine).of(process),
@@ -198,6 +202,10 @@ export class SimulatedHardware {
 	copiesOf(service: string): Copies {
 		this.#embedded(service);
 		return new Copies(service, this.#storages);
+	}
+
+	embeddedFile(machine: string, service: string): SimulatedSqlite {
+		return this.#storage(machine).file(service);
 	}
 
 	died(machine: string, process: SimulatedProcess | undefined, how: Death): void {

@@ -34,6 +34,7 @@ import {
 } from '../machine/web-doubles.ts';
 import type { LoadOptions } from '../modules/load-options.ts';
 import { SimulatedNetwork } from '../network/simulated-network.ts';
+import { OracleRun } from '../oracles/oracle-run.ts';
 import { type CallSite, captureCallSite } from '../recording/call-site.ts';
 import { recordedDatabases } from '../recording/recorded-database.ts';
 import { textOf } from '../recording/recording.ts';
@@ -65,6 +66,7 @@ import { rollOut } from './rollout.ts';
 import { RunPhases } from './run-phases.ts';
 import { requireArgument, requireMachineLists } from './scenario-arguments.ts';
 import { SimulatedHardware } from './simulated-hardware.ts';
+import { SingleProcess } from './single-process.ts';
 import type { StartingPoint } from './starting-point.ts';
 
 export interface WorldParts {
@@ -133,6 +135,9 @@ export class SimulatedWorld implements World {
 	/** Present once a generated workload has begun. */
 	#guesses: GuessedDoubles | undefined;
 	#aimed: AimedFaults | undefined;
+	/** Both are present only in a run of the oracles. */
+	#single: SingleProcess | undefined;
+	#oracles: OracleRun | undefined;
 	#generatedKeys = 0;
 	readonly #newEvents: NewEvents;
 	readonly #crashes: CrashDetector;
@@ -218,6 +223,8 @@ export class SimulatedWorld implements World {
 		this.#phases = new RunPhases(this.#target(), this.#process, { forMs, settleMs });
 		this.faults = faultsByHand(kernel, this.#machines, {
 			struck: () => {
+				if (this.#oracles !== undefined)
+					throw new TypeError('The scenario injects faults during its workload.');
 				this.#isDisturbed = true;
 			},
 			heal: () => this.#phases.heal(),
@@ -239,6 +246,7 @@ export class SimulatedWorld implements World {
 				this.#hardware.copiesOf(name).checkEqual(),
 			);
 		}
+		if (options.oracles) this.#single = this.#singleProcess(databases);
 		for (const [name, serve] of this.#places()) {
 			this.#hardware.addJournals(name, serve);
 			this.#addMachine(name, 'instance', serve);
@@ -249,6 +257,19 @@ export class SimulatedWorld implements World {
 			this.#addMachine(name, 'client', []);
 		}
 		this.#phases.start();
+	}
+
+	#singleProcess(services: readonly string[]): SingleProcess {
+		const [[name]] = this.#places() as [[string, undefined]];
+		return new SingleProcess({
+			kernel: this.#kernel,
+			name,
+			services,
+			machines: this.#machines,
+			hardware: this.#hardware,
+			fleet: () => this.#fleets.get(name) as Fleet,
+			sleep: (ms) => this.sleep(ms),
+		});
 	}
 
 	/** @param serve The services that its processes run; all when `undefined`. */
@@ -272,6 +293,7 @@ export class SimulatedWorld implements World {
 		const { machine } = process;
 		const { load, options } = this.#parts;
 		const isNew = this.#newVersion.has(machine);
+		const single = role === 'instance' ? this.#single : undefined;
 		const onRun = (): void => {
 			if (isNew && !this.#isRolledOut()) this.#rolloutCalls++;
 		};
@@ -288,10 +310,15 @@ export class SimulatedWorld implements World {
 			settings: options.settings,
 			limits: options.limits,
 			encryptionKey: options.encryptionKey,
-			rerunTransactions: options.rerunTransactions ?? defaults.rerunTransactions,
+			rerunTransactions: single?.rerunsTransactions
+				? 1
+				: (options.rerunTransactions ?? defaults.rerunTransactions),
 			isStateless: role === 'client' || options.instances !== 'one process',
 			group: options.replicated && role === 'instance' ? this.#groupOf(machine, serve) : undefined,
-			hostWith: (engine) => this.#hardware.hostOf(process, role, engine),
+			hostWith: (engine) => {
+				const host = this.#hardware.hostOf(process, role, engine);
+				return single?.watched(host) ?? host;
+			},
 			brokerWith: ({ clock }) => this.broker.of(process, clock),
 			transport: {
 				...(options.registry === undefined && {
@@ -331,6 +358,7 @@ export class SimulatedWorld implements World {
 			...this.#observer.conclude(this.#phases.failures, this.#hardware.states),
 			hasFailedToStart: this.#phases.hasFailedToStart,
 			isGenerated: this.#guesses !== undefined,
+			...(this.#oracles && { oracles: this.#oracles.report }),
 			sometimes: Object.fromEntries(this.#sometimes),
 			operations: this.#monitor.runs,
 			states: this.#hardware.states,
@@ -369,16 +397,18 @@ export class SimulatedWorld implements World {
 		if (guessed !== undefined) coverage.guessed(apiOf(guessed) ?? guessed);
 		const aimed = this.#aimed;
 		const failure = action && aimed?.failureOf(action);
-		const sending = failure ?? this.#doubles.fetch(process, request);
+		const send = (): Promise<Response> => this.#doubles.fetch(process, request);
+		const sending = failure ?? this.#single?.hooks?.fetch(send) ?? send();
 		if (action !== undefined) {
 			action.isStopped = failure !== undefined;
 			void recording.ending(action, () => sending);
 		}
 		const responding = this.#crashes.watched(process, sending);
-		if (aimed === undefined || action === undefined || failure !== undefined) return responding;
+		if (this.#guesses === undefined || action === undefined || failure !== undefined)
+			return responding;
 		return responding.then((response) => {
 			this.#guesses?.watch(action, response);
-			aimed.responded(action);
+			aimed?.responded(action);
 			return response;
 		});
 	}
@@ -432,7 +462,8 @@ export class SimulatedWorld implements World {
 		const responses = new GuessedResponses({
 			chance: this.#kernel.chance,
 			sources: observer.recording.sources,
-			callBehind: (run): number | undefined => running.log.callsBehind(run)[0],
+			callBehind: (run): number | undefined =>
+				this.#oracles ? this.#oracles.reference.currentCall : running.log.callsBehind(run)[0],
 		});
 		const guesses = new GuessedDoubles(this.#doubles, observer.recording, responses);
 		for (const { contract } of app.externalApis) guesses.serveApi(contract, this.random);
@@ -471,6 +502,10 @@ export class SimulatedWorld implements World {
 			hint: (address, text) => observer.coverage.hint(address, text),
 			timersEnded: (address, count) => observer.coverage.timersEnded(address, count),
 		};
+		if (this.#single !== undefined) {
+			this.#guesses = guesses;
+			return this.#runOracles(new OracleRun(host, this.#single, workload));
+		}
 		const running = new Workload(host, workload);
 		this.#guesses = guesses;
 		const aimed = new AimedFaults({
@@ -496,6 +531,15 @@ export class SimulatedWorld implements World {
 			running.committed(transaction);
 		};
 		await this.#inFlight(() => running.run());
+	}
+
+	/** Never resolves, because the rest of the scenario expects the data of a workload. */
+	async #runOracles(run: OracleRun): Promise<void> {
+		const { oracles = 'search' } = this.#parts.options;
+		this.#oracles = run;
+		await this.#inFlight(() => (oracles === 'search' ? run.search() : run.replay(oracles)));
+		this.#phases.end();
+		await Promise.withResolvers().promise;
 	}
 
 	healed(): Promise<void> {
@@ -588,7 +632,8 @@ export class SimulatedWorld implements World {
 		const declaration = { site: captureCallSite(), isText: query !== undefined };
 		const verify = (): void => {
 			this.#unchecked.delete(verify);
-			if (this.done) return;
+			// A check may remember earlier commits, which a restored state has taken back.
+			if (this.done || this.#oracles !== undefined) return;
 			const wrong = runAs(this.#process, () =>
 				violationOf(() => observer.evaluate(name, evaluate, declaration)),
 			);
@@ -806,6 +851,16 @@ export class SimulatedWorld implements World {
 		const hasFailedRequest = (): boolean =>
 			this.#aimed !== undefined && thrower()?.actions.some(isFailedRequest) === true;
 		const crash = this.#crashes.crashIn(process, handler, error, hasFailedRequest);
+		const hooks = process.alive ? this.#single?.hooks : undefined;
+		if (hooks !== undefined) {
+			const run = thrower();
+			const isExplained =
+				run?.actions.some(isFailedRequest) ||
+				this.#guesses?.learn(run, error) ||
+				this.#guesses?.explains(run, error);
+			hooks.threw(run, isExplained ? undefined : crash?.message);
+			return;
+		}
 		if (crash === undefined) return;
 		const run = thrower();
 		if (this.#guesses?.learn(run, error)) {

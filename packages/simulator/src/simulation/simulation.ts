@@ -4,7 +4,7 @@ import type { AppUrl, SimulateOptions } from './options.ts';
 /** The options of a simulation. The seed and the details of the report belong to a run. */
 export type SimulationOptions = Omit<
 	SimulateOptions,
-	'seed' | 'only' | 'calls' | 'focus' | 'entries' | 'replacements' | 'drain'
+	'seed' | 'only' | 'calls' | 'oracles' | 'focus' | 'entries' | 'replacements' | 'drain'
 >;
 
 /** A named scenario with its app: what a file `*.sim.ts` exports and `flotilla sim` runs. */

@@ -113,7 +113,7 @@ export class GeneratedUsers implements Users {
 }
 
 /** With less than a few calls for each command, a run does not get to those that need several others first. */
-function usualCallsFor(commands: number): number {
+export function usualCallsFor(commands: number): number {
 	const forSmallApp = Math.min(240, Math.max(90, 30 * commands));
 	return Math.max(forSmallApp, Math.min(1_200, 4 * commands));
 }

@@ -99,7 +99,15 @@ export class Planner {
 	readonly #commands: number;
 	#commandSuccesses = 0;
 
-	constructor({ host, choices, targets, aliases }: UsersParts, options: WorkloadOptions) {
+	constructor(
+		{
+			host,
+			choices,
+			targets,
+			aliases,
+		}: Pick<UsersParts, 'host' | 'choices' | 'targets' | 'aliases'>,
+		options: WorkloadOptions,
+	) {
 		const [focused, part] = host.focus?.split(':') ?? [];
 		this.#host = host;
 		this.#choices = choices;

@@ -64,7 +64,7 @@ export class Links {
 
 /** Returns the request of a call with the ids of this run. The id of a call that has failed this time keeps its old value. */
 export function linked(
-	call: ScriptedCall,
+	call: Request & Pick<ScriptedCall, 'links'>,
 	outputs: ReadonlyMap<CallLink['call'], unknown>,
 ): Request {
 	let request: unknown = call;
@@ -95,7 +95,12 @@ function memberOf(value: unknown, key: string): unknown {
 	return (value as Readonly<Record<string, unknown>> | null | undefined)?.[key];
 }
 
-function replaced(whole: unknown, [key, ...rest]: readonly string[], value: Scalar): unknown {
+/** Returns a copy with another value at a path. */
+export function replaced(
+	whole: unknown,
+	[key, ...rest]: readonly string[],
+	value: Scalar,
+): unknown {
 	if (key === undefined) return value;
 	const member = replaced(memberOf(whole, key), rest, value);
 	return Array.isArray(whole)

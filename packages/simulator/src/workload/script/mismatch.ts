@@ -2,16 +2,35 @@ import type { Operation } from 'flotilla/internal';
 import { missingScope } from 'flotilla/internal';
 import { droppedFieldsOf } from '../dropped-fields.ts';
 import type { Schema } from '../literals.ts';
-import { problemOf, type Target } from '../targets.ts';
+import { problemOf, shortNameOf, type Target } from '../targets.ts';
 import type { CallLink, ScriptedCall } from './script.ts';
 
+type SavedCall = Pick<ScriptedCall, 'operation' | 'input' | 'principal' | 'links'>;
+
 /**
- * Says why a saved call no longer fits its operation. It would be rejected or miss its rows, and its regression would pass.
+ * Returns the target of a saved call.
  *
  * @param sourceOf Returns the operation whose response a link needs; `undefined` if there is no such call.
+ * @throws {TypeError} It no longer fits. It would be rejected or miss its rows, and its regression would pass.
  */
-export function mismatchOf(
-	{ input, principal, links = [] }: ScriptedCall,
+export function checkedTargetOf(
+	call: SavedCall,
+	targets: readonly Target[],
+	sourceOf: (link: CallLink) => Operation | undefined,
+): Target {
+	const { operation } = call;
+	const target = targets.find((one) => shortNameOf(one.operation) === operation);
+	const problem = target
+		? mismatchOf(call, target, sourceOf)
+		: 'the workload has no such operation';
+	if (target !== undefined && problem === undefined) return target;
+	throw new TypeError(
+		`A saved call of '${operation}' no longer fits the app (${problem}), so nothing was replayed. Correct its \`calls\`, or delete the regression.`,
+	);
+}
+
+function mismatchOf(
+	{ input, principal, links = [] }: SavedCall,
 	target: Target,
 	sourceOf: (link: CallLink) => Operation | undefined,
 ): string | undefined {

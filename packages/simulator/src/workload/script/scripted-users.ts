@@ -7,11 +7,11 @@ import {
 	tablesIn,
 } from '../../recording/records.ts';
 import type { Outcome } from '../callers.ts';
-import { shortNameOf, type Target } from '../targets.ts';
+import type { Target } from '../targets.ts';
 import { READ_DELAY_MS, type Users, type UsersParts } from '../users.ts';
 import type { RacedRead, Trigger } from './call-log.ts';
 import { linked } from './links.ts';
-import { mismatchOf } from './mismatch.ts';
+import { checkedTargetOf } from './mismatch.ts';
 import { Preemption } from './preemption.ts';
 import { type CallLink, isSameHandler, type ScriptedCall } from './script.ts';
 
@@ -247,16 +247,8 @@ export class ScriptedUsers implements Users {
 	/** Call it in the order of the calls. */
 	#checkedTargetOf(call: ScriptedCall): Target {
 		const { targets, log } = this.#parts;
-		const { operation } = call;
-		const target = targets.find((one) => shortNameOf(one.operation) === operation);
 		const sourceOf = (link: CallLink) =>
 			(log.setup.get(link.call) ?? this.#targets.get(link.call))?.operation;
-		const problem = target
-			? mismatchOf(call, target, sourceOf)
-			: 'the workload has no such operation';
-		if (target !== undefined && problem === undefined) return target;
-		throw new TypeError(
-			`A saved call of '${operation}' no longer fits the app (${problem}), so nothing was replayed. Correct its \`calls\`, or delete the regression.`,
-		);
+		return checkedTargetOf(call, targets, sourceOf);
 	}
 }

@@ -86,6 +86,8 @@ export class Deliveries {
 		try {
 			const lateMs = faults?.deliveryDelayMs(subscriber.service, event.event) ?? 0;
 			if (lateMs > 0) await sleep(clock, lateMs, undefined);
+			const held = faults?.beforeDelivery?.(subscriber.service, event);
+			if (held !== undefined) await held;
 			await this.#attempt(queue, event);
 			if (faults?.strikes('point.delivery-repeated') === true)
 				await subscriber.deliver(event, true);

@@ -1,0 +1,305 @@
+import { limits } from '../limits.ts';
+import { textOf } from '../recording/recording.ts';
+import { callersOf, type HandlerRun, hasEffect } from '../recording/records.ts';
+import { isCall, type ReferenceCall, type ReferenceRequest } from './counterexample.ts';
+import { type Facts, factsOfReply, factsOfRows, type VolatileFields } from './facts.ts';
+import { leftoversIn } from './leftovers.ts';
+import type { Execution, ReferenceRun, Reply, Schedule, State } from './reference-run.ts';
+import {
+	areAlike,
+	type Difference,
+	errorIn,
+	haveSameStatuses,
+	interruptionIn,
+	pausedReaderOf,
+	raceIn,
+} from './verdicts.ts';
+
+/** The parts that all comparisons of one run share. */
+export interface Oracles {
+	readonly reference: ReferenceRun;
+	readonly volatile: VolatileFields;
+	/** The names of the handlers that have had an effect in a compared schedule. */
+	readonly checked: Set<string>;
+	/** Whether a handler is a part of successful commands too. Otherwise it may exist to record a failure. */
+	isOnSuccessPath(run: HandlerRun): boolean;
+}
+
+/** A later call that responds differently. */
+export interface Witness {
+	readonly call: ReferenceCall;
+	readonly reply: Reply;
+	readonly expected: Reply;
+}
+
+/** A difference that has been repeated with other times, ids and random values. */
+export interface Proof {
+	readonly difference: Difference;
+	/** Empty if the difference `isSeen`, or if no probe shows it. */
+	readonly witnesses: readonly Witness[];
+}
+
+const VARIANTS = [1, 2, 3] as const;
+
+/** Runs the schedules of one or two requests from one state, and judges them. */
+export class Comparison {
+	readonly requests: readonly ReferenceRequest[];
+	readonly #oracles: Oracles;
+	readonly #state: State;
+	readonly #executions = new Map<string, Execution>();
+
+	constructor(oracles: Oracles, state: State, requests: readonly ReferenceRequest[]) {
+		this.#oracles = oracles;
+		this.#state = state;
+		this.requests = requests;
+	}
+
+	/** Lists the schedules to judge. There are none if a serial order does not end. */
+	async schedules(): Promise<readonly Schedule[]> {
+		const serial = await this.#serial(0);
+		if (!serial.every(({ isComplete }) => isComplete)) return [];
+		if (this.requests.length === 2) return serial.flatMap((one) => this.#preemptionsOf(one));
+		const [{ schedule, steps }] = serial as [Execution];
+		const commits = steps.flatMap(({ transactions }) => transactions.filter(hasEffect));
+		const crashes = commits
+			.slice(0, limits.pausesOfRequest)
+			.map((_, index): Schedule => ({ kind: 'crash', commit: index + 1 }));
+		return [schedule, ...crashes, { kind: 'rerun' }];
+	}
+
+	/** Runs a schedule once, so its difference may be due to a time or a random value. */
+	async differenceIn(schedule: Schedule, variant = 0): Promise<Difference | undefined> {
+		const { volatile, checked } = this.#oracles;
+		const serial = await this.#serial(variant);
+		const execution = await this.#execute(schedule, variant);
+		if (!serial.every(({ isComplete }) => isComplete)) return undefined;
+		if (!execution.isComplete) return errorIn(kindOf(execution), execution, serial);
+		for (const step of execution.steps)
+			if (step.hasEffect) for (const { name } of callersOf(step.run)) checked.add(name);
+		if (schedule.kind === 'serial') return await this.#leftoverIn(execution, variant);
+		if (schedule.kind !== 'preempted')
+			return interruptionIn(execution, serial[0] as Execution, volatile);
+
+		const isLike = (others: readonly Execution[]): boolean =>
+			others.some((other) => areAlike(execution, other, volatile));
+		if (isLike(serial)) return undefined;
+		const leftover = await this.#leftoverIn(execution, variant);
+		if (leftover !== undefined) return leftover;
+		if (pausedReaderOf(execution) === undefined) return raceIn(execution, serial, volatile);
+		const moments = await this.#momentsAround(schedule, variant);
+		if (moments === undefined || isLike(moments)) return undefined;
+		return raceIn(execution, [...serial, ...moments], volatile);
+	}
+
+	/**
+	 * Repeats a difference and its references in three variants. Each must have the same outcome in all of them.
+	 *
+	 * @param probes The later calls to try, in their order.
+	 */
+	async prove(suspected: Difference, probes: readonly ReferenceCall[]): Promise<Proof | undefined> {
+		const { volatile } = this.#oracles;
+		const { schedule } = suspected.execution;
+		const variantsOf = (one: Execution): Promise<Execution[]> =>
+			Array.fromAsync(VARIANTS, (variant) => this.#execute(one.schedule, variant));
+		const own = await variantsOf(suspected.execution);
+		volatile.learn(own.map(({ changes }) => factsOfRows(changes)));
+		const difference = await this.differenceIn(schedule);
+		if (difference === undefined) return undefined;
+		if (difference.excuse !== undefined) return { difference, witnesses: [] };
+
+		for (const execution of [difference.execution, ...difference.references]) {
+			const variants = await variantsOf(execution);
+			volatile.learn(variants.map(({ changes }) => factsOfRows(changes)));
+			if (execution.isComplete && !variants.every((one) => areAlike(one, execution, volatile)))
+				return undefined;
+		}
+		for (const variant of [0, ...VARIANTS]) {
+			const again = await this.differenceIn(schedule, variant);
+			if (again?.run.name !== difference.run.name || again.excuse !== undefined) return undefined;
+		}
+		const witnesses = difference.isSeen ? [] : await this.#witnessesOf(difference, probes);
+		return { difference, witnesses };
+	}
+
+	/** Runs a schedule again, so that the recording has nothing else. */
+	repeat(schedule: Schedule): Promise<Difference | undefined> {
+		this.#executions.delete(keyOf(schedule, 0));
+		return this.differenceIn(schedule);
+	}
+
+	async #execute(schedule: Schedule, variant: number): Promise<Execution> {
+		const key = keyOf(schedule, variant);
+		const execution =
+			this.#executions.get(key) ??
+			(await this.#oracles.reference.execute(this.#state, this.requests, { schedule, variant }));
+		this.#executions.set(key, execution);
+		return execution;
+	}
+
+	#serial(variant: number): Promise<Execution[]> {
+		const [first, second] = this.requests;
+		const needsFirst =
+			first &&
+			second &&
+			isCall(first) &&
+			isCall(second) &&
+			second.links?.some(({ call }) => call === first.id);
+		const orders =
+			second === undefined
+				? [[0]]
+				: needsFirst
+					? [[0, 1]]
+					: [
+							[0, 1],
+							[1, 0],
+						];
+		return Array.fromAsync(orders, (order) => this.#execute({ kind: 'serial', order }, variant));
+	}
+
+	/**
+	 * Pauses the first request of a serial order before each of its steps. A timer has begun when its work was claimed. The last pause
+	 * comes first, because the step after it is the last one that could have noticed the rival.
+	 */
+	#preemptionsOf({ schedule, steps }: Execution): readonly Schedule[] {
+		const [first = 0] = schedule.kind === 'serial' ? schedule.order : [];
+		const rival = steps.findIndex(({ request }) => request !== first);
+		const alone = rival < 0 ? steps : steps.slice(0, rival);
+		const count = alone.findLastIndex((step) => step.hasEffect) + 1;
+		return Array.from({ length: Math.min(count, limits.pausesOfRequest) }, (_, steps) => steps)
+			.filter((steps) => steps > 0 || !isCall(this.requests[first] as ReferenceRequest))
+			.reverse()
+			.map((steps) => ({ kind: 'preempted', first, steps }));
+	}
+
+	/**
+	 * Lets the rival run before the paused handler, and after each of its later steps. The serial orders are the outermost two.
+	 *
+	 * @returns `undefined` if one of these cannot be compared.
+	 */
+	async #momentsAround(
+		{ first }: Extract<Schedule, { kind: 'preempted' }>,
+		variant: number,
+	): Promise<readonly Execution[] | undefined> {
+		const own = (await this.schedules()).filter(
+			(one) => one.kind === 'preempted' && one.first === first,
+		);
+		const all = await Array.fromAsync(own, (one) => this.#execute(one, variant));
+		const moments = all.filter((one) => pausedReaderOf(one) === undefined);
+		const isWhole = own.length < limits.pausesOfRequest - 1;
+		return isWhole && moments.every(({ isComplete }) => isComplete) ? moments : undefined;
+	}
+
+	async #leftoverIn(execution: Execution, variant: number): Promise<Difference | undefined> {
+		const { volatile, isOnSuccessPath } = this.#oracles;
+		const leftovers = leftoversIn(execution, volatile).filter(({ writer }) =>
+			isOnSuccessPath(writer),
+		);
+		const [{ run, writer } = {}] = leftovers;
+		if (run === undefined) return undefined;
+		const guilty = execution.steps.find((step) => step.run === writer)?.request;
+		const order = [...this.requests.keys()].filter((number) => number !== guilty);
+		const without = await this.#execute({ kind: 'serial', order }, variant);
+		if (!without.isComplete) return undefined;
+		const fields = leftovers.map(({ field }) => field);
+		// A request that has succeeded may have started the saga.
+		const isRejected = execution.replies[guilty ?? 0]?.status === 'is rejected';
+		const values = !isRejected && { values: leftovers.map(({ value }) => value) };
+		return {
+			kind: 'leftover',
+			execution,
+			references: [without],
+			run,
+			fields,
+			isSeen: false,
+			...values,
+		};
+	}
+
+	/** Finds probes that tell an execution from each reference. */
+	async #witnessesOf(
+		{ kind, execution, references, values }: Difference,
+		probes: readonly ReferenceCall[],
+	): Promise<readonly Witness[]> {
+		const { volatile } = this.#oracles;
+		const peers = references.filter(
+			(one) => kind === 'leftover' || haveSameStatuses(one, execution),
+		);
+		const own = await this.#probe(execution.schedule, probes);
+		const others = await Array.fromAsync(peers, ({ schedule }) => this.#probe(schedule, probes));
+		const differs = (index: number, other: readonly Probed[]): boolean => {
+			const [left, right] = [own[index]?.facts, other[index]?.facts];
+			if (left === undefined || right === undefined) return false;
+			const hasValue = (field: string): boolean =>
+				values?.some((value) => left.get(field)?.split(',').includes(textOf(value))) ?? true;
+			return volatile.unexplained(left, [right]).some(hasValue);
+		};
+		const witnessOf = (index: number, other: readonly Probed[] | undefined): Witness => ({
+			call: probes[index] as ReferenceCall,
+			reply: own[index]?.reply as Reply,
+			expected: other?.[index]?.reply as Reply,
+		});
+		const single = probes.findIndex((_, index) => others.every((other) => differs(index, other)));
+		if (single >= 0 && others.length > 0) return [witnessOf(single, others[0])];
+		// Services may see two requests in different orders. One handler may not.
+		if (kind !== 'stale read') return [];
+		const each = others.map((other) => probes.findIndex((_, index) => differs(index, other)));
+		return each.includes(-1) ? [] : each.map((index, place) => witnessOf(index, others[place]));
+	}
+
+	/** Makes the probes after a schedule, in each variant. */
+	async #probe(schedule: Schedule, probes: readonly ReferenceCall[]): Promise<readonly Probed[]> {
+		const { reference, volatile } = this.#oracles;
+		const variants = await Array.fromAsync(VARIANTS, async (variant) => {
+			await reference.execute(this.#state, this.requests, { schedule, variant });
+			return await repliesTo(probes, reference);
+		});
+		return stableOf(probes, variants, volatile);
+	}
+}
+
+/** The reply to a probe. It has no `facts` if they vary from one time to the next. */
+export interface Probed {
+	readonly reply: Reply | undefined;
+	readonly facts: Facts | undefined;
+}
+
+/** Makes calls one at a time. A call that cannot be compared gets no reply. */
+export async function repliesTo(
+	probes: readonly ReferenceCall[],
+	reference: ReferenceRun,
+): Promise<readonly (Reply | undefined)[]> {
+	const replies: (Reply | undefined)[] = [];
+	for (const probe of probes) {
+		const { isComplete, runs, replies: own } = await reference.perform(probe);
+		replies.push(isComplete ? own[0] : undefined);
+		if (!isComplete && runs.some(({ kind }) => kind !== 'query')) break;
+	}
+	return replies;
+}
+
+/** @param variants Three times the replies to all probes. */
+export function stableOf(
+	probes: readonly ReferenceCall[],
+	variants: readonly (readonly (Reply | undefined)[])[],
+	volatile: VolatileFields,
+): readonly Probed[] {
+	return probes.map(({ operation }, index) => {
+		const replies = variants.flatMap((all) => all[index] ?? []);
+		const [reply] = replies;
+		if (replies.length < variants.length) return { reply, facts: undefined };
+		const all = replies.map((one) => factsOfReply(operation, one));
+		volatile.learn(all);
+		const isStable = all.every((facts) => volatile.areEqual(facts, all[0] as Facts));
+		return { reply, facts: isStable ? all[0] : undefined };
+	});
+}
+
+function keyOf(schedule: Schedule, variant: number): string {
+	return JSON.stringify([schedule, variant]);
+}
+
+function kindOf(execution: Execution): Difference['kind'] {
+	const { kind } = execution.schedule;
+	if (kind === 'crash' || kind === 'rerun') return kind;
+	return pausedReaderOf(execution) === undefined ? 'late step' : 'stale read';
+}

@@ -1,0 +1,60 @@
+import { type Recording, textOf } from '../recording/recording.ts';
+import type { HandlerRun } from '../recording/records.ts';
+import type { ReferenceRequest } from './counterexample.ts';
+
+interface Stored {
+	readonly init: ResponseInit;
+	readonly url: string;
+	readonly body: ArrayBuffer;
+}
+
+interface Cause {
+	readonly number: number;
+	readonly request: ReferenceRequest | undefined;
+}
+
+/** The state of a double cannot be restored. So its first response is recorded, and the same request gets it in every schedule. */
+export class ExternalResponses {
+	/** The requests of the current execution that have reached an external server. */
+	fetchers: Set<number> = new Set();
+
+	readonly #recording: Recording;
+	readonly #stored = new Map<string, Stored>();
+	/** For each handler of the current execution: its keys, which are the same for all attempts of one piece of work. */
+	#keys = new Map<string, string[]>();
+
+	constructor(recording: Recording) {
+		this.#recording = recording;
+	}
+
+	/** Call it before each execution. */
+	begin(): void {
+		this.fetchers = new Set();
+		this.#keys = new Map();
+	}
+
+	async respond(
+		send: () => Promise<Response>,
+		causeOf: (run: HandlerRun) => Cause,
+	): Promise<Response> {
+		const { run } = this.#recording.scope;
+		if (run === undefined) return await send();
+		const { number, request } = causeOf(run);
+		this.fetchers.add(number);
+		const handler = `${textOf(request)} ${run.name}`;
+		const keys = this.#keys.getOrInsert(handler, []);
+		if (!keys.includes(run.key)) keys.push(run.key);
+		const place = `${handler} ${keys.indexOf(run.key)} ${run.actions.length}`;
+		const stored = this.#stored.get(place) ?? (await storedOf(await send()));
+		// A retry must be able to get past a failure.
+		if (Number(stored.init.status) < 429) this.#stored.set(place, stored);
+		const { init, url, body } = stored;
+		const response = new Response(body.byteLength > 0 ? body : null, init);
+		return Object.defineProperty(response, 'url', { value: url });
+	}
+}
+
+async function storedOf(response: Response): Promise<Stored> {
+	const { status, headers, url } = response;
+	return { init: { status, headers: [...headers] }, url, body: await response.arrayBuffer() };
+}

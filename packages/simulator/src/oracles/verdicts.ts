@@ -1,0 +1,209 @@
+import { callersOf, type HandlerRun, isCompensation, outermostOf } from '../recording/records.ts';
+import type { Step } from './dispatcher.ts';
+import { factsOfRows, fieldsOf, type VolatileFields } from './facts.ts';
+import type { Execution } from './reference-run.ts';
+import { columnsOf, type RowChange } from './tables.ts';
+
+/** How an execution differs from all that would be acceptable. */
+export interface Difference {
+	/**
+	 * - `stale read`: a handler has done what it does at no single moment.
+	 * - `late step`: later work of a request has overwritten or missed another request.
+	 * - `crash`, `rerun`: a request has another effect if it is interrupted.
+	 * - `leftover`: a rejected request has changed an earlier row.
+	 * - `memory`: a new process responds differently.
+	 */
+	readonly kind: 'stale read' | 'late step' | 'crash' | 'rerun' | 'leftover' | 'memory';
+	readonly execution: Execution;
+	/** The executions that it should have resembled. */
+	readonly references: readonly Execution[];
+	/** The handler that is to blame. */
+	readonly run: HandlerRun;
+	/** The differing fields: see `Facts`. */
+	readonly fields: readonly string[];
+	/** If the references lack other effects too: a response shows the difference only if it has one of these values. */
+	readonly values?: readonly unknown[];
+	/** Whether a caller has seen it already, by an error or by a success that no reference has. */
+	readonly isSeen: boolean;
+	/** Why the platform promises nothing better. Then it is only a hint. */
+	readonly excuse?: 'eventual consistency' | 'compensation' | 'external server';
+}
+
+/** Whether two executions have the same statuses and the same effect. */
+export function areAlike(left: Execution, right: Execution, volatile: VolatileFields): boolean {
+	return (
+		haveSameStatuses(left, right) &&
+		volatile.areEqual(factsOfRows(left.changes), factsOfRows(right.changes))
+	);
+}
+
+export function haveSameStatuses(left: Execution, right: Execution): boolean {
+	return left.replies.every(({ status }, index) => status === right.replies[index]?.status);
+}
+
+/** The command that has read in a step, itself or by a query. The steps of a saga are separate on purpose. */
+function readerOf({ run, transactions }: Step): HandlerRun | undefined {
+	if (transactions[0] === undefined || transactions.some(({ isSnapshot }) => !isSnapshot))
+		return undefined;
+	const caller = callersOf(run).find(({ kind }) => kind !== 'query');
+	return caller?.kind === 'command' && !caller.isSaga ? caller : undefined;
+}
+
+/** Whether a command reads before its transaction, which is how most races begin. */
+export function readsEarly({ steps }: Execution): boolean {
+	return steps.some((step) => readerOf(step) !== undefined);
+}
+
+/** The handler that a schedule has paused after its read. */
+export function pausedReaderOf({ schedule, steps }: Execution): HandlerRun | undefined {
+	const last = schedule.kind === 'preempted' ? steps[schedule.steps - 1] : undefined;
+	return last && readerOf(last);
+}
+
+/** An undeclared error counts whatever the rows are, because no reference has one. */
+export function errorIn(
+	kind: Difference['kind'],
+	execution: Execution,
+	references: readonly Execution[],
+): Difference | undefined {
+	const { run = execution.runs.at(-1), message } = execution.thrown ?? {};
+	if (run === undefined || message === undefined) return undefined;
+	return { kind, execution, references, run, fields: [], isSeen: true };
+}
+
+/**
+ * Judges a preempted execution that is like no reference.
+ *
+ * @param references The serial orders. If a handler was paused after its read, also the schedules that pause no handler there.
+ */
+export function raceIn(
+	execution: Execution,
+	references: readonly Execution[],
+	volatile: VolatileFields,
+): Difference | undefined {
+	const { schedule, steps, resumedAt } = execution;
+	const first = schedule.kind === 'preempted' ? schedule.first : undefined;
+	const late = steps.slice(resumedAt).filter((step) => step.request === first && step.hasEffect);
+	// Guards that have made the rest of a request do nothing are how an app handles a race.
+	if (late[0] === undefined) return undefined;
+
+	const peers = references.filter((one) => haveSameStatuses(one, execution));
+	const facts = factsOfRows(execution.changes);
+	const others = (peers.length > 0 ? peers : references).map(({ changes }) => factsOfRows(changes));
+	const unexplained = volatile.unexplained(facts, others);
+	const fields =
+		unexplained.length > 0 ? unexplained : overwrittenIn(execution, { late, peers, volatile });
+	const common = { execution, references, fields, isSeen: peers.length === 0 };
+	const reader = pausedReaderOf(execution);
+	const excuse = excuseFor(execution, late);
+	if (reader !== undefined) return { ...common, kind: 'stale read', run: reader, ...excuse };
+
+	const taken = valuesTakenIn(execution, first);
+	const isWrong = (change: RowChange): boolean =>
+		columnsOf(change).some(
+			(column) =>
+				fields.includes(`${change.table}.${column}`) && !taken.has(change.after?.[column]),
+		);
+	const writer = late.find((step) => step.changes.some(isWrong));
+	// After its response, a request can no longer be rejected.
+	const isGuilty = peers.length > 0 ? writer !== undefined : !execution.hadResponded;
+	const culprit = (writer ?? late[0]).run;
+	// A command that a saga calls knows nothing of the race. The last step of that saga could have noticed it.
+	const { key, isSaga } = outermostOf(culprit);
+	const last = late.findLast(
+		(step) => step.run.kind === 'step' && outermostOf(step.run).key === key,
+	);
+	const run = (isSaga && culprit.kind === 'command' && last?.run) || culprit;
+	const kind = steps.some((step) => readerOf(step) === run) ? 'stale read' : 'late step';
+	return { ...common, kind, run, ...(isGuilty ? excuse : { excuse: 'eventual consistency' }) };
+}
+
+/** The values in the rows that the paused request had changed, and its rival has not. A late step may record them, such as its seat. */
+function valuesTakenIn(
+	{ steps, resumedAt }: Execution,
+	paused: number | undefined,
+): ReadonlySet<unknown> {
+	const { own = [], rival = [] } = Object.groupBy(steps.slice(0, resumedAt), ({ request }) =>
+		request === paused ? 'own' : 'rival',
+	);
+	const contested = rival.flatMap(({ changes }) => changes);
+	const kept = own
+		.flatMap(({ changes }) => changes)
+		.filter(
+			({ table, key }) => !contested.some((other) => other.table === table && other.key === key),
+		);
+	return new Set(
+		kept.flatMap(({ after }) => Object.values(after ?? {})).filter((value) => value !== null),
+	);
+}
+
+/** The fields in which a late step has overwritten the rival, and has left a row that no peer has. Each value alone may be usual. */
+function overwrittenIn(
+	{ steps, changes }: Execution,
+	{
+		late,
+		peers,
+		volatile,
+	}: { late: readonly Step[]; peers: readonly Execution[]; volatile: VolatileFields },
+): readonly string[] {
+	const rival = steps.filter(({ request }) => request !== late[0]?.request);
+	return changes.flatMap((change) => {
+		const fieldsBy = (some: readonly Step[]): readonly string[] =>
+			fieldsOf(
+				some
+					.flatMap((step) => step.changes)
+					.filter(({ table, key }) => table === change.table && key === change.key),
+			);
+		const isUsual = peers
+			.flatMap((peer) => peer.changes)
+			.some((other) => volatile.areEqual(factsOfRows([change]), factsOfRows([other])));
+		const earlier = fieldsBy(
+			rival.filter((step) => steps.indexOf(step) < steps.indexOf(late[0] as Step)),
+		);
+		return isUsual
+			? []
+			: fieldsBy(late).filter((field) => earlier.includes(field) && !volatile.has(field));
+	});
+}
+
+/** Sagas are not isolated, and an external server may decide between two requests. */
+function excuseFor(execution: Execution, late: readonly Step[]): Pick<Difference, 'excuse'> {
+	const { replies, runs, fetchers, steps, resumedAt } = execution;
+	const early = steps.slice(0, resumedAt).filter(({ request }) => request === late[0]?.request);
+	const changesOf = (some: readonly Step[]) => some.flatMap(({ changes }) => changes);
+	// A saga that is made of events has no declared compensations.
+	const hasUndone = changesOf(late).some((later) =>
+		changesOf(early).some((one) => undoes(later, one)),
+	);
+	if (
+		hasUndone ||
+		replies.some(({ status }) => status === 'is rejected') ||
+		runs.some(isCompensation)
+	)
+		return { excuse: 'compensation' };
+	return fetchers.size > 1 ? { excuse: 'external server' } : {};
+}
+
+/** Whether a change deletes the row of an earlier insert, or takes back an earlier amount. */
+function undoes(later: RowChange, earlier: RowChange): boolean {
+	if (later.table !== earlier.table || later.key !== earlier.key) return false;
+	if (later.after === undefined) return earlier.before === undefined;
+	const growthOf = ({ before, after }: RowChange, column: string): number =>
+		Number(after?.[column]) - Number(before?.[column]);
+	return columnsOf(later).some((column) => growthOf(later, column) === -growthOf(earlier, column));
+}
+
+/** Judges a request that has crashed, or whose transactions have run again. */
+export function interruptionIn(
+	execution: Execution,
+	alone: Execution,
+	volatile: VolatileFields,
+): Difference | undefined {
+	const { schedule, steps, resumedAt, changes } = execution;
+	const fields = volatile.unexplained(factsOfRows(changes), [factsOfRows(alone.changes)]);
+	const kind = schedule.kind === 'rerun' ? 'rerun' : 'crash';
+	const writer = steps.find((step) => fieldsOf(step.changes).some((one) => fields.includes(one)));
+	const run = (kind === 'crash' ? steps[resumedAt - 1] : writer)?.run;
+	if (fields.length === 0 || run === undefined) return undefined;
+	return { kind, execution, references: [alone], run, fields, isSeen: false };
+}

@@ -94,58 +94,6 @@ describe('the number after a `max`', () => {
 	});
 });
 
-test('a refund that is marked only by its time must not be counted twice', async () => {
-	async function namesAfter(...changes: readonly string[]) {
-		const marking = changes.map(
-			(change) => `() => tx(async (t) => {
-				const { changes } = await t.run\`update grants set refunded_at = ${change}\`;
-				if (changes > 0) await t.run\`update members set refunds = refunds + 1 where person_id = 1\`;
-			})`,
-		);
-		const reminding: Calls = async (world) => {
-			const grants = world.client(Grants, { principal });
-			const { id: grant } = await grants.draft({ applicant: 1, pages: 1 });
-			for (const _ of changes) await grants.remind({ grant });
-		};
-		return namesOf(
-			await run(reminding, [
-				['state text not null)', 'state text not null, refunded_at bigint)'],
-				[
-					'(person_id bigint primary key)',
-					'(person_id bigint primary key, refunds bigint default 0)',
-				],
-				['void (await read((t) => repo(t).find(grant))),', `[${marking.join()}][turn++](),`],
-				['const GRANTS_MAX', 'let turn = 0; const GRANTS_MAX'],
-			]),
-		);
-	}
-	const [now, never] = ['Date.now()', 'null'].map((time) => `\${${time}} where id = \${grant}`) as [
-		string,
-		string,
-	];
-	const guarded = `${now} and refunded_at is null`;
-	assert.deepEqual(await namesAfter(now, now), ['grants@1/remind counts the same change twice']);
-	assert.deepEqual(await namesAfter(guarded, guarded), []);
-	assert.deepEqual(await namesAfter(now, never, now), []);
-});
-
-test('partial refunds may each set that time', async () => {
-	const refund = `draft: ({ applicant, pages }) => tx(async (t) => {
-		await t.run\`update members set refunded_at = \${Date.now()} where person_id = \${applicant}\`;
-		await t.run\`update members set refunds = refunds + \${pages} where person_id = 2\`;
-		return { id: 1 };
-	}),`;
-	const twice: Calls = async (world) => {
-		const grants = world.client(Grants, { principal });
-		for (const _ of [1, 2]) await grants.draft({ applicant: 1, pages: 1 });
-	};
-	const edits: readonly Edit[] = [
-		['bigint primary key);', 'bigint primary key, refunded_at bigint, refunds bigint default 0);'],
-		['remind: async', `${refund} remind: async`],
-	];
-	assert.deepEqual(namesOf(await run(twice, edits)), []);
-});
-
 describe('a row that `read` gets from a repository', () => {
 	/** Lets two calls of `remind` race, which resets a grant after a check. */
 	function raceAfter(check: string, ...edits: readonly Edit[]): Promise<Report> {

@@ -135,17 +135,21 @@ test('a write that computes a maximum needs no current read', async () => {
 	assert.deepEqual(await namesAfter(measuring, adding), ['suspected race in hosting@1/measure']);
 });
 
-test('a step that only adds to an audit log needs no compensation', async () => {
-	const failing = (table: string): readonly Edit[] => [
+test('a step needs no compensation if it only adds to a table that others only add to', async () => {
+	const noting = `await t.run\`insert into audit_log values (\${id})\`;`;
+	const failing = (inNextStep: string): readonly Edit[] => [
 		["if (id === '') throw", 'throw'],
-		['create table audit_log', `create table ${table}`],
-		[`machines values (\${id}, 'new', null, 0)`, `${table} values (\${id})`],
+		[`machines values (\${id}, 'new', null, 0)`, `audit_log values (\${id})`],
 		['await use(t, 1, 0);', ''],
 		["if ((await find(t, id)).state !== 'new') return;", 'return;'],
+		[
+			"await s.sleep('prepare',",
+			`await s.tx('note', async (t) => { ${inNextStep} }); await s.sleep('prepare',`,
+		],
 	];
 	const creating: Calls = (hosting) => hosting.create({ id });
-	assert.deepEqual(await namesAfter(creating, failing('audit_log')), []);
-	assert.deepEqual(await namesAfter(creating, failing('audits')), [
+	assert.deepEqual(await namesAfter(creating, failing(noting)), []);
+	assert.deepEqual(await namesAfter(creating, failing('')), [
 		'suspected missing compensation in hosting@1/create',
 	]);
 });

@@ -7,9 +7,9 @@ import { bugs, type Calls, calling, type Edit, racingTopUps, twoLockers } from '
 const refund = 'await credit(t, pass.holder, pass.price);';
 
 acceptIdioms(calling('issue', 'giveBack', 'giveBack'), [bugs.secondRefund], {
-	'an instalment in an ongoing state': [["id, 'returned')", "id, 'repaying')"]],
 	'an amount that equals an id of the row': [
-		['select * from passes', 'select *, 7 as plan_id from passes'],
+		['price bigint not null);', 'price bigint not null, plan bigint default 7 unique);'],
+		['insert into passes values', 'insert into passes (id, holder, state, price) values'],
 		[refund, 'await credit(t, pass.holder, 7);'],
 	],
 	'a move by 1 for a row that has a 1': [["'unpaid', 30", "'unpaid', 1"]],

@@ -123,7 +123,7 @@ test('a projection must not rely on the order between services, whichever has th
 	assert.deepEqual(await found(calls), []);
 });
 
-test('each request of a retry needs its key, except one for an access token, a search, or after a lookup', async () => {
+test('each request of a retry needs its key, except one for an access token, or after a lookup', async () => {
 	const retried: Calls = async (world) => {
 		world.double('https://post.example', () => world.sleep(500).then(() => Response.json({})));
 		const posting = world.retry(() =>
@@ -136,7 +136,7 @@ test('each request of a retry needs its key, except one for an access token, a s
 	};
 	const keyInFirst: readonly Edit[] = [
 		["'POST', headers }", "'POST' }"],
-		["oauth/token', { method: 'POST'", "labels', { headers, method: 'POST'"],
+		["oauth/token', { method: 'POST', body: GRANT", "labels', { headers, method: 'POST'"],
 	];
 	const secondKey = (key: string): readonly Edit[] => [
 		...keyInFirst,
@@ -145,21 +145,19 @@ test('each request of a retry needs its key, except one for an access token, a s
 	];
 	const afterGet = (path: string): readonly Edit[] => [
 		["'POST', headers }", "'POST' }"],
-		["oauth/token', { method: 'POST' })", `${path}')`],
+		["oauth/token', { method: 'POST', body: GRANT })", `${path}')`],
 	];
 	const bugs: readonly (readonly Edit[])[] = [
 		keyInFirst,
 		[...keyInFirst, ['labels', 'letters']],
-		[['oauth/token', 'meters/7/token']],
-		[['oauth/token', 'cards/7/auth']],
+		[['grant_type=', 'type=']],
 		afterGet('prices'),
 		afterGet('letters/prices'),
 		afterGet('letters-of-credit'),
 	];
 	for (const edits of bugs)
 		assert.deepEqual(await found(retried, edits), ['office@1/post repeats a request'], `${edits}`);
-	for (const path of ['letters/search', 'v3/auth/tokens'])
-		assert.deepEqual(await found(retried, [['oauth/token', path]]), [], path);
+	assert.deepEqual(await found(retried, [['oauth/token', 'anmeldung']]), []);
 	for (const path of ['letters?reference=7', 'letters/7'])
 		assert.deepEqual(await found(retried, afterGet(path)), [], path);
 	assert.deepEqual(await found(retried, secondKey('commandId + 2')), []);

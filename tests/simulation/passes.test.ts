@@ -251,11 +251,11 @@ test('a repeated transfer counts twice, unless its two sides change one row', as
 	];
 	assert.deepEqual(namesOf(await run(calls, [...moving('shop'), byOtherKey])), []);
 	const asStandingOrder: readonly Edit[] = [
-		['price bigint not null);', 'price bigint not null, last_run_at bigint);'],
+		['price bigint not null);', 'price bigint not null, next_run_at bigint);'],
 		['insert into passes values', 'insert into passes (id, holder, state, price) values'],
 		[
 			"await setState(t, id, 'returned');",
-			`await t.run\`update passes set state = 'ok', last_run_at = \${Date.now()} where id = \${id}\`;`,
+			`await t.run\`update passes set state = 'ok', next_run_at = \${Date.now() + 86_400_000} where id = \${id}\`;`,
 		],
 	];
 	assert.deepEqual(namesOf(await run(calls, [...moving('shop'), ...asStandingOrder])), []);

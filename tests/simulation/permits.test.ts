@@ -187,7 +187,7 @@ describe('a long timer in the place of a job', () => {
 			'clearTimeout(setTimeout(expire, DAY_MS, id));',
 			'setTimeout(() => new Map().delete(id) /* until the next fetch() */, DAY_MS);',
 			"setTimeout(() => fetch('https://print.example/prices'), DAY_MS);",
-			"setTimeout(() => fetch('https://print.example/oauth/token', { method: 'POST' }), DAY_MS);",
+			"setTimeout(() => fetch('https://print.example/oauth/token', { method: 'POST', body: 'grant_type=refresh_token' }), DAY_MS);",
 			'const watchdog = setTimeout(expire, DAY_MS, id); setInterval(() => watchdog.refresh(), 600_000);',
 			'const watchdog = setTimeout(expire, DAY_MS, id); const beat = () => setTimeout(() => watchdog.refresh() && beat(), 55_000); beat();',
 			'const guard = setTimeout(expire, DAY_MS, id); setTimeout(() => setTimeout(clearTimeout, 40_000, guard), 40_000);',

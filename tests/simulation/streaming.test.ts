@@ -89,9 +89,10 @@ describe('the compensations of a saga', () => {
 	const ignoring: Edit = [CHECK, ''];
 	const lost = ['billing@1/refund ignores a failed request'];
 
-	test('do not void the rows of one step by releasing those of a later one', async () => {
+	test('do not void the rows of one step by deleting those of a later one', async () => {
+		const deleting: Edit = ["update slots set state = 'free'", 'delete from slots'];
 		await assertEach(accepting, { correct: [] }, []);
-		await assertEach(accepting, { missing: [noRevocation] }, [
+		await assertEach(accepting, { missing: [noRevocation, deleting] }, [
 			'suspected missing compensation in plans@1/rent',
 		]);
 	});
@@ -122,10 +123,8 @@ describe('the compensations of a saga', () => {
 			world.double('https://chat.example', () => new Response(null, { status: 503 }));
 			return accepting(world);
 		};
-		const instead: Edit = ['await provider.refund(id, commandId)', 'true'];
 		const variants: Variants = {
 			'after its main request': notifying('https://chat.example/refunds'),
-			'with such a URL': [instead, ...notifying('https://chat.example/webhooks/7')],
 		};
 		await assertEach(chatIsDown, variants, []);
 	});

@@ -52,6 +52,8 @@ export const limits = {
 	cachedQueries: 100,
 	cachedResults: 50,
 	cachedRows: 200,
+	/** Characters of SQL for which a cache keeps what it has found out, such as the clauses of each statement. */
+	cachedSqlLength: 500_000,
 	/** Events of one run of cores, after which it counts as stuck. */
 	eventsOfCores: 3_000_000,
 };

@@ -31,6 +31,7 @@ const WITHOUT_INTERFACE = new Set([
 	'flotilla/internal/admin',
 	'flotilla/internal/replication',
 	'flotilla/internal/run',
+	'flotilla/internal/sql',
 ]);
 
 /**

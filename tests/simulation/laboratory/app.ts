@@ -3,6 +3,8 @@ import { app, contract, type Reader, service, type Writer } from 'flotilla';
 import { projection } from 'flotilla/projections';
 import { z } from 'zod';
 
+const GRANT = 'grant_type=client_credentials';
+
 const Test = z.object({ id: z.string() });
 const Due = z.object({ cents: z.int() });
 
@@ -95,7 +97,7 @@ const office = service(
 			},
 			post: async (_, { commandId }) => {
 				const headers = { 'idempotency-key': commandId };
-				await fetch('https://post.example/oauth/token', { method: 'POST' });
+				await fetch('https://post.example/oauth/token', { method: 'POST', body: GRANT });
 				await fetch('https://post.example/letters', { method: 'POST', headers });
 			},
 		},

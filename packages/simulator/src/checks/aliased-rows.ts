@@ -1,6 +1,6 @@
 import type { SqlRow } from 'flotilla/engine';
-import { assignedValue, returnedValue } from '../recording/assignments.ts';
-import { concernSameRows, isKeyColumn, parametersOf } from '../recording/identifiers.ts';
+import { assignedValue, returnedValue, sumOf } from '../recording/assignments.ts';
+import { concernSameRows, parametersOf } from '../recording/identifiers.ts';
 import type { Recording } from '../recording/recording.ts';
 import { type HandlerRun, type RecordedStatement, writesOf } from '../recording/records.ts';
 import { isQuantity, objectsIn, scalarsIn } from '../recording/values.ts';
@@ -75,28 +75,24 @@ function amountsForAlias(
 	source: unknown,
 	caller?: string,
 ): readonly number[] {
-	const objects = objectsIn(source).map((object) => Object.entries(object));
+	const keys = parametersOf(write);
+	const idsIn = (fields: readonly unknown[]): readonly string[] =>
+		fields
+			.filter((value) => typeof value === 'string' || typeof value === 'number')
+			.map(String)
+			.filter((value) => keys.includes(value));
+	const objects = objectsIn(source).map((object) => Object.values(object));
 	const given = [...objects.flatMap(idsIn), caller];
-	const aliased = parametersOf(write).filter((id) => given.indexOf(id) !== given.lastIndexOf(id));
+	const aliased = keys.filter((id) => given.indexOf(id) !== given.lastIndexOf(id));
 	// The amounts of further lines would only match by chance.
 	const lines = objects
 		.filter((fields) => idsIn(fields).some((id) => aliased.includes(id)))
 		.slice(0, 2);
 	return lines
 		.flat()
-		.flatMap(([name, value]) => (isQuantity(value) && !isId(name) ? Math.abs(value) : []));
-}
-
-function idsIn(fields: readonly [name: string, value: unknown][]): readonly string[] {
-	return fields
-		.filter(
-			([name, value]) => typeof value === 'string' || (typeof value === 'number' && isId(name)),
-		)
-		.map(([, value]) => String(value));
-}
-
-function isId(name: string): boolean {
-	return isKeyColumn(name) || /^(?:from|to|source|target|sender|recipient)$/.test(name);
+		.flatMap((value) =>
+			isQuantity(value) && !keys.includes(String(value)) ? Math.abs(value) : [],
+		);
 }
 
 function losesAmount(rewrite: Rewrite, column: string): boolean {
@@ -113,15 +109,11 @@ function losesAmount(rewrite: Rewrite, column: string): boolean {
 	if (!isQuantity(between))
 		return (
 			last > old &&
-			subtractsFrom(first, column) &&
+			sumOf(first, column)?.sign === -1 &&
 			amounts.every((one) => first.statement.values.includes(one))
 		);
 	// A debit may include a fee.
 	return (isAmount(between - old) || (between < old && old < last)) && !isAmount(last - between);
-}
-
-function subtractsFrom({ shape }: RecordedStatement, column: string): boolean {
-	return shape.incremented.includes(column) && new RegExp(`\\b${column} ?-`).test(shape.text);
 }
 
 function suspicionOf({ run, first, second, read }: Rewrite, column: string): Suspicion {

@@ -1,5 +1,7 @@
 import type { AnyNode } from 'acorn';
 import type { SqlValue } from 'flotilla/engine';
+import { afterPhrase, nameAt, nameOf, type Term } from 'flotilla/internal/sql';
+import { parsedSql } from '../database/parsed-sql.ts';
 import { assignedValue } from '../recording/assignments.ts';
 import { bindingsOf } from '../recording/bindings.ts';
 import { type HandlerSyntax, syntaxOf } from '../recording/handler-syntax.ts';
@@ -18,7 +20,6 @@ import {
 	tableOf,
 	writesOf,
 } from '../recording/records.ts';
-import { mentions } from '../recording/sql-shape.ts';
 import { storedValues, timeOf } from '../recording/stored-times.ts';
 import { fieldKeyOf } from '../recording/used-columns.ts';
 import { scalarsIn } from '../recording/values.ts';
@@ -40,10 +41,6 @@ interface Comparison {
 
 /** A time counts as the current one if it is this close to the clock. The skews of faults are far larger. */
 const NEAR_MS = 1_000;
-
-/** As in `changed_at < ?`, `? >= t.changed_at` and `t.changed_at < excluded.changed_at`. */
-const COMPARED =
-	/(\w+) ?[<>]=? ?(?:(?:cast\()?\?|excluded\.)|(?:\?|excluded\.\w+) ?[<>]=? ?(?:\w+\.)?(\w+)/g;
 
 /**
  * Finds handlers that drop a change as outdated because its time is before a stored one, although it has happened later. The
@@ -75,14 +72,30 @@ function comparisonsInSql(statement: RecordedStatement): readonly Comparison[] {
 	const compared = bindingsOf(statement.statement)
 		.filter(({ role }) => role === 'selecting')
 		.map(({ value }) => value);
-	return [...statement.shape.condition.matchAll(COMPARED)].flatMap(([text, left, right]) => {
-		const column = (left ?? right) as string;
+	const { condition } = parsedSql(statement.statement.strings);
+	return orderedColumnsIn(condition).flatMap(({ column, isWithInserted }) => {
 		const assigned = assignedValue(statement, column);
 		const own =
-			text.includes('excluded.') || compared.includes(assigned as SqlValue)
+			isWithInserted || compared.includes(assigned as SqlValue)
 				? readingOf(assigned, statement)
 				: compared.map((value) => readingOfCause(timeOf(value), statement)).find(Boolean);
 		return own === undefined ? [] : { statement, column, own };
+	});
+}
+
+/** Finds comparisons such as `changed_at < ?`, `? >= t.changed_at` and `t.changed_at < excluded.changed_at`. */
+function orderedColumnsIn(condition: Term): { column: string; isWithInserted: boolean }[] {
+	return condition.flatMap((_, at) => {
+		if (afterPhrase(condition, at, '<|<=|>|>=') === -1) return [];
+		const left = afterPhrase(condition, at - 3, '_ . _') === at ? at - 3 : at - 1;
+		const sides = [left, at + 1].map((index) => ({
+			isParameter: condition[index]?.kind === 'parameter',
+			isInserted: nameOf(condition[index]) === 'excluded',
+			name: nameOf(condition[index]) && nameAt(condition, index)?.name.toLowerCase(),
+		}));
+		const given = sides.find(({ isParameter, isInserted }) => isParameter || isInserted);
+		const column = sides.find((side) => side !== given)?.name;
+		return given && column ? { column, isWithInserted: given.isInserted } : [];
 	});
 }
 
@@ -123,6 +136,11 @@ function withVariablesOf(expression: AnyNode, { nodes, textOf }: HandlerSyntax):
 			: [],
 	);
 	return [own, ...values.filter((value) => !mentions(value, 'await'))].join(' ');
+}
+
+/** Whether JavaScript has a name as a whole word. */
+function mentions(code: string, name: string): boolean {
+	return code.split(/[^\p{L}\p{N}_]+/u).includes(name);
 }
 
 /** Whether a handler writes nothing to a table but the greatest time, which no order of changes affects. */

@@ -1,37 +1,54 @@
-import { assignedValue, returnedValue } from '../recording/assignments.ts';
+import type { Token } from 'flotilla/internal/sql';
+import { namesIn, parsedSql } from '../database/parsed-sql.ts';
+import { assignedValue, returnedValue, sumOf } from '../recording/assignments.ts';
+import { bindingsOf } from '../recording/bindings.ts';
 import { readBefore } from '../recording/identifiers.ts';
 import { outermostOf, type RecordedStatement } from '../recording/records.ts';
-import { mentions } from '../recording/sql-shape.ts';
+import { assignsTime } from '../recording/stored-times.ts';
 import { isQuantity, scalarsIn } from '../recording/values.ts';
 
-const COUNTS_CALLS =
-	/(?:^|_)(?:version|revision|seq|attempt|retries|edit|update|change|hit|view|visit|click|download|ping|login|request|call)/;
-
-const LISTS_CALLS = /(?:^|_)(?:log|audit|history|trail|event|activit|timeline|notif|outbox|note)/;
-
-/** Whether a statement adds a row whatever is there, to a table whose name does not say that it lists every call. */
-export function addsRow({ shape: { verb, text, target = '' } }: RecordedStatement): boolean {
-	if (verb !== 'insert' || / on conflict| or (?:replace|ignore) /.test(text)) return false;
+/** Whether a statement adds a row whatever is there, to a table that is no log of calls. */
+export function addsRow({ shape, statement }: RecordedStatement): boolean {
+	const { onConflict, condition, plain } = parsedSql(statement.strings);
+	if (shape.verb !== 'insert' || onConflict !== 'fail') return false;
 	// The `where` of a `select` may only find the values in another table.
-	const [query = ''] = text.split(' returning ');
-	const readsItself = query.split(/\W+/).filter((word) => word === target).length > 1;
-	if (text.includes(' where ') && (readsItself || mentions(text, 'exists'))) return false;
-	return !isAboutCalls(target);
+	const query = namesIn(plain.slice(0, plain.indexOf(condition.at(-1) as Token) + 1));
+	const readsItself = query.filter((name) => name === shape.target).length > 1;
+	return !readsItself && !query.includes('exists') && !shape.known[0]?.isLog;
 }
 
 /** Like `addsRow`, for a statement that has added one this time, whatever its conditions. */
 export function hasAddedRow({ shape, changes = 0 }: RecordedStatement): boolean {
-	const { verb, assigned, target = '' } = shape;
-	return verb === 'insert' && assigned.length === 0 && changes > 0 && !isAboutCalls(target);
+	const { verb, assigned, known } = shape;
+	return verb === 'insert' && assigned.length === 0 && changes > 0 && !known[0]?.isLog;
 }
 
-function isAboutCalls(table: string): boolean {
-	return LISTS_CALLS.test(table) || COUNTS_CALLS.test(table);
+/** The columns that a statement increments, except its revisions. */
+export function countersOf(write: RecordedStatement): readonly string[] {
+	return write.shape.incremented.filter((column) => !isRevision(write, column));
 }
 
-/** The columns that a statement increments, except those whose names say that they count every call. */
-export function countersOf({ shape }: RecordedStatement): readonly string[] {
-	return shape.incremented.filter((column) => !COUNTS_CALLS.test(column));
+/** Whether a write raises a column by 1 beside its real change, as it does with a version or a number of attempts. */
+export function isRevision(write: RecordedStatement, column: string): boolean {
+	const isChange = (other: string): boolean =>
+		!raisesByOne(write, other) && !assignsTime(write, other);
+	return raisesByOne(write, column) && write.shape.assigned.some(isChange);
+}
+
+function raisesByOne(write: RecordedStatement, column: string): boolean {
+	const sum = sumOf(write, column);
+	// A query library passes even a constant as a parameter.
+	if (sum?.isPlain) return sum.sign === 1 && sum.amount === 1 && (sum.isLiteral || isRaw(write));
+	return bindingsOf(write.statement).some(
+		(one) =>
+			one.role === 'selecting' &&
+			one.column.toLowerCase() === column &&
+			Number(one.value) + 1 === assignedValue(write, column),
+	);
+}
+
+function isRaw({ original }: RecordedStatement): boolean {
+	return original.isRaw === true;
 }
 
 /** A condition is the wrong remedy for an amount, which a conflict would drop, and the right one for a bid or a serial number. */
@@ -44,7 +61,7 @@ export function movedColumnsOf(write: RecordedStatement): readonly string[] {
 	const { run } = write.transaction;
 	const given = scalarsIn(run && outermostOf(run).input).filter(isQuantity);
 	const computed = write.shape.assigned.filter((column) => {
-		const change = COUNTS_CALLS.test(column) ? 0 : (computedChangeOf(write, column) ?? 0);
+		const change = isRevision(write, column) ? 0 : (computedChangeOf(write, column) ?? 0);
 		return change !== 0 && given.includes(Math.abs(change));
 	});
 	return [...countersOf(write), ...computed];
@@ -59,9 +76,7 @@ export function computedChangeOf(write: RecordedStatement, column: string): numb
 
 /** The amounts above 1 by which a write may have moved a counter, in SQL or by adding to a number that it has read. */
 export function amountsOf(write: RecordedStatement): readonly number[] {
-	const computed = write.shape.assigned
-		.filter((column) => !COUNTS_CALLS.test(column))
-		.flatMap((column) => computedChangeOf(write, column) ?? []);
+	const computed = write.shape.assigned.flatMap((column) => computedChangeOf(write, column) ?? []);
 	const operands = countersOf(write).length > 0 ? write.statement.values.filter(isQuantity) : [];
 	return [...computed, ...operands].map(Math.abs).filter((amount) => amount > 1);
 }

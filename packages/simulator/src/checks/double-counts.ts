@@ -1,11 +1,14 @@
-import { assignedValue, assignSameValue, conditionHas } from '../recording/assignments.ts';
+import { parsedSql } from '../database/parsed-sql.ts';
+import { assignedValue, assignSameValue, conditionHas, sumOf } from '../recording/assignments.ts';
+import { constantOf } from '../recording/bindings.ts';
 import {
 	concernOtherRows,
 	concernSameRows,
-	isKeyColumn,
+	isKeyOf,
 	namesRows,
 	readBefore,
 } from '../recording/identifiers.ts';
+import { setsTime } from '../recording/moved-deadlines.ts';
 import { type Recording, textOf } from '../recording/recording.ts';
 import {
 	type HandlerRun,
@@ -15,24 +18,14 @@ import {
 	writesByTable,
 	writesOf,
 } from '../recording/records.ts';
-import { isTimeOfChange, mentions } from '../recording/sql-shape.ts';
+import { assignsTime } from '../recording/stored-times.ts';
 import { isQuantity, isState, scalarsIn } from '../recording/values.ts';
 import { addsRow, amountsOf, countersOf } from './counters.ts';
 import { isMainWrite } from './main-write.ts';
 import { movesCounter } from './movements.ts';
 import type { Suspicion } from './suspicion.ts';
 
-/** Such as `set n = n + ?`. With two amounts or a function, a repetition may change nothing. */
-const ONE_AMOUNT = /= ?[\w.]+ ?[-+] ?[\w.?$]+(?:,| where | returning |$)/;
 const ID_OR_TIME = /^[\w:-]*[0-9a-f]{8}|^\d{4}-\d\d-\d\d/i;
-/** In such a state, each instalment moves the same amount. */
-const ONGOING = /ing$|active|partial|partly|open|current|progress/i;
-const OF_ROUND = /^(?:last|next)_?(?:run|exec|due|charge|bill|pa[iy])/;
-/** Without a column for its state, a row has ended if this one is not null. */
-const TIME_OF_END =
-	/^(?:cancell?ed|refunded|reversed|voided|revoked|returned|released|deleted|redeemed)_at(?:_ms)?$/;
-const BY_ONE = /[-+] ?1(?:,| where | returning |$)/;
-const SUBTRACTS = /= ?[\w.]+ ?- ?[\w?$]/;
 
 /** Finds handlers that give a row the state that it already has, and change a counter for it again: a second refund of a cancelled order. */
 export function doubleCounts({ transactions }: Recording): Suspicion[] {
@@ -41,21 +34,32 @@ export function doubleCounts({ transactions }: Recording): Suspicion[] {
 			if (!isTransition(again) || recurs(again) || companionsOf(again).length < 2) return [];
 			const first = writes.slice(0, index).findLast((other) => mayAffect(other, again));
 			if (first === undefined || !setSameState(first, again)) return [];
+			const isFinal = !isOngoing(again, writes);
+			const moved = isFinal ? movedAgain(first, again) : undefined;
 			const count = isMainWrite(again)
-				? (repeatedCount(first, again) ?? repeatedRow(first, again) ?? movedAgain(first, again))
-				: (movedAgain(first, again) ?? (endsStage(again) ? repeatedRow(first, again) : undefined));
+				? (repeatedCount(first, again) ?? repeatedRow(first, again) ?? moved)
+				: (moved ?? (isFinal && isAlone(again) ? repeatedRow(first, again) : undefined));
 			return count === undefined ? [] : suspicionOf(first, again, count);
 		}),
 	);
 }
 
-function isOngoing(write: RecordedStatement): boolean {
-	return stateColumnsOf(write).some((column) => ONGOING.test(String(assignedValue(write, column))));
+/** Whether its handler also gives other states. It may then stay in this one for several instalments of the same amount. */
+function isOngoing(write: RecordedStatement, writes: readonly RecordedStatement[]): boolean {
+	const own = writes.filter((one) => one.transaction.run?.name === write.transaction.run?.name);
+	return stateColumnsOf(write).some((column) =>
+		own.some(
+			(one) =>
+				one.shape.assigned.includes(column) &&
+				isState(assignedValue(one, column)) &&
+				!assignSameValue(one, write, column),
+		),
+	);
 }
 
 /** Whether a handler only sets a state, and announces it. The rest of its input, such as a grade, travels in the event. */
-function endsStage(write: RecordedStatement): boolean {
-	return writesOf(write.transaction).length === 1 && !isOngoing(write);
+function isAlone(write: RecordedStatement): boolean {
+	return writesOf(write.transaction).length === 1;
 }
 
 /** An amount from the input may be another one of the same size, but not one from the row that has got the state. */
@@ -63,13 +67,12 @@ function movedAgain(
 	first: RecordedStatement,
 	again: RecordedStatement,
 ): RecordedStatement | undefined {
-	if (isOngoing(again)) return undefined;
 	const { statements, run } = again.transaction;
 	const own = statements.filter((one) => one.order <= again.order && concernSameRows(again, one));
 	const given = scalarsIn(run?.input);
 	const amounts = own
 		.flatMap(({ rows = [] }) => rows.flatMap(Object.entries))
-		.filter(([name, value]) => !isKeyColumn(name) && isQuantity(value) && !given.includes(value))
+		.filter(([name, value]) => !isKeyOf(again, name) && isQuantity(value) && !given.includes(value))
 		.map(([, value]) => value);
 	const moveOf = (write: RecordedStatement) => {
 		const moves = companionsOf(write).filter((one) =>
@@ -105,7 +108,18 @@ function repeatedRow(
 	const isOnlyAdded = ({ shape }: RecordedStatement): boolean =>
 		later.every((one) => one.shape.target !== shape.target || one.shape.verb === 'insert');
 	const contents = earlier.map(contentOf);
-	return later.find((one) => addsRow(one) && isOnlyAdded(one) && contents.includes(contentOf(one)));
+	return later
+		.filter((one) => addsRow(one) && isOnlyAdded(one) && !isHistoryOf(one, again))
+		.find((one) => contents.includes(contentOf(one)));
+}
+
+/** Whether a new row notes the state that a write has set, or who has set it. */
+function isHistoryOf({ statement }: RecordedStatement, write: RecordedStatement): boolean {
+	const states = stateColumnsOf(write).map((column) => assignedValue(write, column));
+	const noted = [...states, write.transaction.run?.principal?.subject];
+	return parsedSql(statement.strings)
+		.plain.map((token) => constantOf([token], statement.values))
+		.some((value) => typeof value === 'string' && noted.includes(value));
 }
 
 /** A statement without its generated ids and its times. */
@@ -117,32 +131,25 @@ function contentOf({ shape, statement }: RecordedStatement): string {
 
 /** A write with a condition on the state has checked that it makes a difference, unless that admits the new state. */
 function isTransition(write: RecordedStatement): boolean {
-	const { assigned, condition } = write.shape;
+	const { assigned, compared } = write.shape;
 	const isChecked = (column: string): boolean =>
-		mentions(condition, column) && !conditionHas(write, String(assignedValue(write, column)));
+		compared.has(column) && !conditionHas(write, String(assignedValue(write, column)));
 	if (assigned.some(isChecked)) return false;
 	if (countersOf(write).length > 0) return false;
 	return stateColumnsOf(write).length > 0 && namesRows(write);
 }
 
 /** Whether a write belongs to work that comes round again, such as a standing order. */
-function recurs({ shape, transaction: { run } }: RecordedStatement): boolean {
+function recurs(write: RecordedStatement): boolean {
+	const { run } = write.transaction;
 	const cause = run?.cause;
 	const isNextRound = cause?.kind === 'enqueue' && cause.run.name === run?.name;
-	return isNextRound || shape.assigned.some((column) => OF_ROUND.test(column));
+	return isNextRound || setsTime(write);
 }
 
 function stateColumnsOf(write: RecordedStatement): readonly string[] {
-	const { shape } = write;
-	const states = shape.assigned.filter(
-		(column) =>
-			!shape.incremented.includes(column) &&
-			!isTimeOfChange(column) &&
-			!/^last|_at(?:_ms)?$/.test(column),
-	);
-	// A command with more than the id of its row, such as an amount, may be a partial one.
-	if (states.length > 0 || scalarsIn(write.transaction.run?.input).length !== 1) return states;
-	return shape.assigned.filter((one) => TIME_OF_END.test(one) && !shape.incremented.includes(one));
+	const { assigned, incremented } = write.shape;
+	return assigned.filter((column) => !incremented.includes(column) && !assignsTime(write, column));
 }
 
 /** A write and those that accompany it, also in a subscriber or a job, unless that is the next run of the same job. */
@@ -165,7 +172,8 @@ function projectedCountsOf({ run, actions }: RecordedTransaction): readonly Reco
 		const writes = (first as HandlerRun).transactions.flatMap(writesOf);
 		const counts = writes.filter((write) => countersOf(write).length > 0);
 		const subtracts = (count: RecordedStatement): boolean =>
-			SUBTRACTS.test(count.shape.text) && !counts.some((other) => mayCancel(count, other));
+			countersOf(count).some((column) => sumOf(count, column)?.sign === -1) &&
+			!counts.some((other) => mayCancel(count, other));
 		return counts.some(subtracts) ? counts : [];
 	});
 }
@@ -173,11 +181,18 @@ function projectedCountsOf({ run, actions }: RecordedTransaction): readonly Reco
 /** The increments that accompany a write. */
 function countsOf(write: RecordedStatement): readonly RecordedStatement[] {
 	const counts = companionsOf(write).filter((one) => countersOf(one).length > 0);
-	// An upsert often only keeps the latest of many things whose amounts add up.
-	const amount = write.shape.verb === 'insert' ? BY_ONE : ONE_AMOUNT;
+	// With two amounts or a function, a repetition may change nothing.
+	const hasOneAmount = (count: RecordedStatement): boolean =>
+		countersOf(count)
+			.map((column) => sumOf(count, column))
+			// An upsert often only keeps the latest of many things whose amounts add up.
+			.some(
+				(sum) =>
+					sum?.isPlain && (write.shape.verb !== 'insert' || (sum.isLiteral && sum.amount === 1)),
+			);
 	return counts.filter(
 		(count) =>
-			amount.test(count.shape.text) &&
+			hasOneAmount(count) &&
 			movesCounter(count) &&
 			!counts.some((other) => mayCancel(count, other)),
 	);
@@ -197,12 +212,7 @@ function mayAffect(other: RecordedStatement, write: RecordedStatement): boolean 
 }
 
 function setSameState(first: RecordedStatement, again: RecordedStatement): boolean {
-	const isSame = (column: string): boolean =>
-		TIME_OF_END.test(column)
-			? [first, again].every(
-					(one) => one.shape.assigned.includes(column) && assignedValue(one, column) !== null,
-				)
-			: assignSameValue(first, again, column);
+	const isSame = (column: string): boolean => assignSameValue(first, again, column);
 	// An upsert that does not name its columns.
 	const isEqual =
 		again.shape.verb === 'insert' && textOf(first.statement) === textOf(again.statement);

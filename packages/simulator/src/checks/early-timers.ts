@@ -3,7 +3,6 @@ import { concernSameRows, readBefore } from '../recording/identifiers.ts';
 import { type MovedDeadline, movedDeadlines, SAME_TIME_MS } from '../recording/moved-deadlines.ts';
 import type { Recording } from '../recording/recording.ts';
 import { type HandlerRun, type RecordedStatement, writesOf } from '../recording/records.ts';
-import { mentions } from '../recording/sql-shape.ts';
 import type { Suspicion } from './suspicion.ts';
 
 /** Finds delayed jobs that end a row at its old deadline, although somebody has postponed that. */
@@ -24,7 +23,7 @@ export function earlyTimers(recording: Recording): Suspicion[] {
 
 /** A job that has seen the new deadline may have a reason to change the row. */
 function checks(write: RecordedStatement, column: string): boolean {
-	return mentions(write.shape.condition, column) || readBefore(write)?.used?.has(column) === true;
+	return write.shape.compared.has(column) || readBefore(write)?.used?.has(column) === true;
 }
 
 function follows(later: RecordedStatement, write: RecordedStatement): boolean {

@@ -5,7 +5,8 @@ import {
 	outermostOf,
 	type RecordedStatement,
 } from '../recording/records.ts';
-import { type Movement, movementsOf } from './movements.ts';
+import { movementsOf } from './guesses.ts';
+import type { Movement } from './movements.ts';
 
 /** The writes and the movements of each trace. */
 export class Endings {

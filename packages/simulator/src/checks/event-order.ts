@@ -23,9 +23,9 @@ import {
 	type RecordedTransaction,
 	writesOf,
 } from '../recording/records.ts';
-import { isTimeOfChange, mentions } from '../recording/sql-shape.ts';
-import { isStateColumn } from '../recording/values.ts';
+import { isStateColumn, isTimeOfChange } from '../recording/word-lists.ts';
 import { countersOf } from './counters.ts';
+import { mentions } from './guesses.ts';
 import type { Suspicion } from './suspicion.ts';
 
 /** The committed transaction of an event or a job. */

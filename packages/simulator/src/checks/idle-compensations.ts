@@ -8,9 +8,10 @@ import {
 	type RecordedStatement,
 	writesOf,
 } from '../recording/records.ts';
-import { isQuantity, isVersion, scalarsIn } from '../recording/values.ts';
+import { isQuantity, scalarsIn } from '../recording/values.ts';
 import { type Compensated, compensatedByStep } from './compensated-steps.ts';
 import { amountsOf, counterRemedyOf, movedColumnsOf } from './counters.ts';
+import { isVersion } from './guesses.ts';
 import type { Suspicion } from './suspicion.ts';
 
 /**

@@ -10,7 +10,8 @@ import {
 	tableOf,
 	writesOf,
 } from '../recording/records.ts';
-import { isQuantity, isState, isVersion, scalarsIn } from '../recording/values.ts';
+import { isQuantity, isState, scalarsIn } from '../recording/values.ts';
+import { isRevision } from './counters.ts';
 import { type Attempt, hasSameOutcome } from './same-outcome.ts';
 import type { Suspicion } from './suspicion.ts';
 
@@ -63,7 +64,7 @@ function rivalOf(
 		.filter((one) => committedMs(one) >= sinceMs && committedMs(one) <= committedMs(write))
 		.filter((one) => one.shape.assigned.includes(lock) && concernSameRows(write, one));
 	const hasLoss = write.shape.assigned.some(
-		(column) => !isVersion(column) && isLost(failed, column, rivals),
+		(column) => !isRevision(write, column) && isLost(failed, column, rivals),
 	);
 	return hasLoss ? rivals.at(-1) : undefined;
 }
@@ -74,7 +75,7 @@ function lockColumnOf(attempt: Attempt): string | undefined {
 	const read = readOf(attempt);
 	const isExpected = (column: string, value: unknown): boolean =>
 		(read && returnedValue(read, column)) === value ||
-		(isVersion(column) && scalarsIn(run.input).includes(value));
+		(isRevision(write, column) && scalarsIn(run.input).includes(value));
 	return bindingsOf(write.statement)
 		.filter(({ role, value }) => role === 'selecting' && typeof value === 'number')
 		.map(({ column, value }) => ({ column: column.toLowerCase(), value }))

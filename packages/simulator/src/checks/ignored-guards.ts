@@ -1,8 +1,11 @@
 import type { SqlValue } from 'flotilla/engine';
+import { hasPhrase } from 'flotilla/internal/sql';
+import { namesIn, parsedSql } from '../database/parsed-sql.ts';
 import { memoized } from '../kernel/collections.ts';
 import { assignedValue } from '../recording/assignments.ts';
 import { type Binding, bindingsOf } from '../recording/bindings.ts';
-import { concernOtherRows, concernSameRows, isKeyColumn } from '../recording/identifiers.ts';
+import { concernOtherRows, concernSameRows, isKeyOf } from '../recording/identifiers.ts';
+import { insertedValues } from '../recording/inserted-values.ts';
 import { type Recording, textOf } from '../recording/recording.ts';
 import {
 	type Action,
@@ -12,8 +15,7 @@ import {
 	type RecordedTransaction,
 	writesOf,
 } from '../recording/records.ts';
-import { mentions } from '../recording/sql-shape.ts';
-import { isQuantity, isState, isStateColumn, scalarsIn } from '../recording/values.ts';
+import { isQuantity, isState, scalarsIn } from '../recording/values.ts';
 import { addsRow, countersOf, movedColumnsOf } from './counters.ts';
 import { isMainWrite } from './main-write.ts';
 import { movementsOf, reverses } from './movements.ts';
@@ -86,11 +88,13 @@ function consequenceOf(
 ): Guard['consequence'] | undefined {
 	const { shape, transaction } = write;
 	const others = writesOf(transaction).filter((other) => other.shape !== shape);
-	const isChecked = (column: string): boolean => mentions(shape.condition, column);
+	const isChecked = (column: string): boolean => shape.compared.has(column);
 	// Such as `stock = stock - 1 where stock > 0`, or the check of a version.
 	if (shape.verb === 'update' && shape.incremented.some(isChecked)) {
 		// `unread = unread - 1 where unread > 0` may be meant to do nothing, but hardly in the step of a saga.
-		const isOptional = /> ?0\b/.test(shape.condition) && run.cause?.run.kind !== 'step';
+		const isOptional =
+			hasPhrase(parsedSql(write.statement.strings).condition, '> 0') &&
+			run.cause?.run.kind !== 'step';
 		const waiting = run.cause?.kind === 'call' && !isOptional ? run.cause : undefined;
 		return others[0] ?? transaction.actions[0] ?? waiting;
 	}
@@ -139,22 +143,24 @@ function isTotalOf(counter: RecordedStatement, insert: RecordedStatement): boole
 	// It may count the rows of another insert, as it counts messages and not their authors.
 	if (writesOf(insert.transaction).some((one) => one !== insert && addsRow(one))) return false;
 	const [own, counted] = [insert.statement.values, variablesOf(counter)];
-	const isOwnId = ([name, value]: readonly [string, unknown]): boolean =>
-		isKeyColumn(name) &&
-		own.some((one) => one === value || (typeof one === 'string' && one.endsWith(`${value}`))) &&
+	const keys = (insert.shape.known[0]?.columns ?? [])
+		.filter((column) => isKeyOf(insert, column))
+		.flatMap((column) => insertedValues(insert, column));
+	const isOwnId = (value: unknown): boolean =>
+		keys.some((one) => one === value || (typeof one === 'string' && one.endsWith(`${value}`))) &&
 		!counted.some((one) => one === value);
 	return (
 		counted.some((value) => own.includes(value)) &&
 		counted.every((value) => value === 1 || own.includes(value)) &&
-		Object.entries(insert.transaction.run?.input ?? {}).some(isOwnId)
+		Object.values(insert.transaction.run?.input ?? {}).some(isOwnId)
 	);
 }
 
 /** The parameters of a counter without the constants of its first row, which a query library passes as parameters too. */
-function variablesOf({ statement, shape, original }: RecordedStatement): readonly SqlValue[] {
-	const [, key = ''] = / on conflict ?\((.*?)\)/.exec(shape.text) ?? [];
+function variablesOf({ statement, original }: RecordedStatement): readonly SqlValue[] {
+	const key = namesIn(parsedSql(statement.strings).conflictKey);
 	const mayBeConstant = ({ role, column, value }: Binding): boolean =>
-		role === 'inserted' && !mentions(key, column.toLowerCase()) && (value === 0 || isState(value));
+		role === 'inserted' && !key.includes(column.toLowerCase()) && (value === 0 || isState(value));
 	return bindingsOf(statement)
 		.filter((binding) => !(original.isRaw && mayBeConstant(binding)))
 		.map(({ value }) => value);
@@ -165,9 +171,9 @@ function releaseAfter(
 	write: RecordedStatement,
 	{ cause }: HandlerRun,
 ): RecordedStatement | undefined {
-	const { assigned, condition, target } = write.shape;
+	const { assigned, compared, target } = write.shape;
 	if (cause?.kind !== 'enqueue' || !isMainWrite(write)) return undefined;
-	if (!assigned.some((column) => mentions(condition, column))) return undefined;
+	if (!assigned.some((column) => compared.has(column))) return undefined;
 	const setsState = (other: RecordedStatement): boolean =>
 		other.shape.assigned.some((column) => isState(assignedValue(other, column)));
 	return writesOf(write.transaction).find(
@@ -195,10 +201,11 @@ function behaviourOf({ write, run }: Guard): string {
 }
 
 /** The strings by which a write selects its rows. One without a digit, such as the name of a user, looks like a state. */
-function namesOfRows({ statement, shape }: RecordedStatement): readonly unknown[] {
+function namesOfRows(write: RecordedStatement): readonly unknown[] {
+	const { statement, shape } = write;
 	return bindingsOf(statement)
 		.filter(({ role, value }) => role === 'selecting' && typeof value === 'string')
-		.filter(({ column }) => column !== '' && !isStateColumn(column))
+		.filter(({ column }) => isKeyOf(write, column))
 		.filter(({ column }) => !shape.assigned.includes(column.toLowerCase()))
 		.map(({ value }) => value);
 }

@@ -1,3 +1,4 @@
+import { bindingsOf } from '../recording/bindings.ts';
 import { type Recording, textOf } from '../recording/recording.ts';
 import type { RecordedStatement } from '../recording/records.ts';
 import { isQuantity } from '../recording/values.ts';
@@ -53,7 +54,7 @@ function differInNumbers(earlier: RecordedStatement, later: RecordedStatement): 
 	const mayBeCode = (value: unknown, index: number): boolean =>
 		earlier.randomDraws !== later.randomDraws &&
 		later.original.values.includes(String(value)) &&
-		!/[-+]\s*$/.test(later.statement.strings[index] ?? '');
+		!bindingsOf(later.statement)[index]?.isSummand;
 	return second.some((value, index) => {
 		const both = [first[index], value];
 		if (first[index] === value || both.some((one) => typeof one === 'string')) return false;

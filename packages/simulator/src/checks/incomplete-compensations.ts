@@ -2,17 +2,11 @@ import { assignedValue, conditionHas } from '../recording/assignments.ts';
 import { concernOtherRows } from '../recording/identifiers.ts';
 import type { Recording } from '../recording/recording.ts';
 import { type RecordedStatement, tableOf, writesOf } from '../recording/records.ts';
-import { mentions } from '../recording/sql-shape.ts';
 import { type Compensated, compensatedByStep, storyOfUndo } from './compensated-steps.ts';
 import { movedColumnsOf } from './counters.ts';
 import type { Endings } from './endings.ts';
-import {
-	certainChangeOf,
-	type Movement,
-	movementsOf,
-	occupyingColumnsOf,
-	reverses,
-} from './movements.ts';
+import { mentions, movementsOf, occupyingColumnsOf } from './guesses.ts';
+import { certainChangeOf, type Movement, reverses } from './movements.ts';
 import type { Suspicion } from './suspicion.ts';
 
 /** A counter that a step has moved, or a column with which it has occupied a row. */
@@ -35,7 +29,7 @@ export function incompleteCompensations(
 		const deletes = first.undo.some(({ shape }) => shape.verb === 'delete');
 		const kept = keptBy(first, endings).find((moved) => {
 			// A foreign key may have freed the row.
-			if (deletes && traits.has(moved.resource, 'action on delete')) return false;
+			if (deletes && traits.declarationOf(moved.resource)?.hasActionOnDelete) return false;
 			const reversals = movements.filter(
 				(other) => reverses(other, moved) && other.write.shape.assigned.includes(moved.column),
 			);

@@ -6,10 +6,11 @@ import {
 } from '../recording/assignments.ts';
 import { bindingsOf } from '../recording/bindings.ts';
 import { concernSameRows, namesRows } from '../recording/identifiers.ts';
+import { setsTime } from '../recording/moved-deadlines.ts';
 import type { Recording } from '../recording/recording.ts';
 import { type HandlerRun, type RecordedStatement, writesByTable } from '../recording/records.ts';
-import { isTimeOfChange, mentions } from '../recording/sql-shape.ts';
-import { isState, isStateColumn } from '../recording/values.ts';
+import { assignsTime } from '../recording/stored-times.ts';
+import { isState, scalarsIn } from '../recording/values.ts';
 import { counterRemedyOf, movedColumnsOf } from './counters.ts';
 import { mayHaveSeen } from './seen-changes.ts';
 import type { Suspicion } from './suspicion.ts';
@@ -57,17 +58,16 @@ function updatesBefore(write: RecordedStatement): readonly RecordedStatement[] {
 function looksAt(update: RecordedStatement, { shape }: RecordedStatement): boolean {
 	const isReturned = (column: string): boolean =>
 		returnedValue(update, column) !== undefined && (update.used?.has(column) ?? true);
-	return shape.assigned.some(
-		(column) => mentions(update.shape.condition, column) || isReturned(column),
-	);
+	return shape.assigned.some((column) => update.shape.compared.has(column) || isReturned(column));
 }
 
 /** Whether a write requires the token that its trace has left in the row, such as the id of a reservation. */
 function comparesToken(write: RecordedStatement, first: RecordedStatement): boolean {
 	return first.shape.assigned.some((column) => {
 		const token = assignedValue(first, column);
-		const isToken = typeof token === 'string' && !isStateColumn(column);
-		return isToken && mentions(write.shape.condition, column) && conditionHas(write, token);
+		const isGiven = scalarsIn(first.transaction.run?.input).includes(token);
+		const isToken = typeof token === 'string' && (isGiven || !isState(token));
+		return isToken && write.shape.compared.has(column) && conditionHas(write, token);
 	});
 }
 
@@ -85,15 +85,21 @@ function mayHaveChecked(write: RecordedStatement, change: RecordedStatement): bo
 function isOverwritten(other: RecordedStatement, write: RecordedStatement): boolean {
 	const [change, shape] = [other.shape, write.shape];
 	if (isRepetition(other, write)) return false;
-	if (change.assigned.some((column) => mentions(shape.condition, column))) return false;
+	if (change.assigned.some((column) => shape.compared.has(column))) return false;
 	const replaced = shape.assigned.filter((column) => !shape.incremented.includes(column));
 	return replaced.some(
 		(column) =>
 			change.assigned.includes(column) &&
-			// Every write sets the time and the author of the last change.
-			!isTimeOfChange(column.replace(/_?by.*/, '')) &&
+			!isStamp(other, column) &&
 			!assignSameValue(other, write, column),
 	);
+}
+
+/** Whether a write notes the current time or its caller in a column, as every write may. */
+function isStamp(write: RecordedStatement, column: string): boolean {
+	const caller = write.transaction.run?.principal?.subject;
+	if (caller !== undefined && assignedValue(write, column) === caller) return true;
+	return assignsTime(write, column) && !setsTime(write);
 }
 
 /** An equal text is not enough: a query library passes even a constant state as a parameter. */

@@ -13,10 +13,6 @@ import {
 import { isQuantity, isState, scalarsIn } from '../recording/values.ts';
 import type { Suspicion } from './suspicion.ts';
 
-/** Few would retry these. */
-const BEST_EFFORT = /metric|analytic|telemetry|statsd?\b|\/track\b/i;
-const NOTICE = /slack|hook|mail|sms|twilio|sendgrid|notif|push|messag|alert/i;
-
 /** Finds jobs and compensations that succeed although a request has failed, and leave no trace of that. Nothing sends it again. */
 export function lostRequests({ runs }: Recording): Suspicion[] {
 	const jobs = runs.filter(
@@ -43,8 +39,7 @@ function isLastResort(run: HandlerRun): boolean {
 /** Whether a request has failed, and its job has tried neither that again, nor another server. */
 function isGivenUp(request: Action): boolean {
 	const { run, target, order } = request;
-	if (!isFailedRequest(request) || !isWritingRequest(target) || BEST_EFFORT.test(target))
-		return false;
+	if (!isFailedRequest(request) || !isWritingRequest(target)) return false;
 	if (run.cause?.kind !== 'enqueue' && isSideline(request)) return false;
 	const isNextOfLoop = (later: Action): boolean =>
 		later.kind === 'fetch' && later.target !== target && hostOf(later) === hostOf(request);
@@ -54,13 +49,13 @@ function isGivenUp(request: Action): boolean {
 }
 
 /** A compensation must not depend on a notice of what it has undone. */
-function isSideline({ run, target, order }: Action): boolean {
+function isSideline({ run, order }: Action): boolean {
 	const isEarlier = (one: Action): boolean =>
 		one.kind === 'fetch' &&
 		one.order < order &&
 		isWritingRequest(one.target) &&
 		!isFailedRequest(one);
-	return NOTICE.test(target) || run.actions.some(isEarlier);
+	return run.actions.some(isEarlier);
 }
 
 function hostOf({ target }: Action): string | undefined {

@@ -13,9 +13,6 @@ import type { Suspicion } from './suspicion.ts';
 
 type Effect = Action | RecordedStatement;
 
-/** A token in memory ends with its process, like the timer that renews it. Timers send little else to such paths, unlike the handlers in `repeatedEffects`. */
-const LOGS_IN = /\b(?:o?auth\d?|token|login)\b/i;
-
 /** Finds handlers that leave work to a long `setTimeout`. It is lost when its process ends, as at each deployment. */
 export function lostTimers({ runs }: Recording): Suspicion[] {
 	return runs.filter(hasSucceeded).flatMap((run) => {
@@ -34,7 +31,7 @@ export function lostTimers({ runs }: Recording): Suspicion[] {
 /** A timer that only empties or refreshes a cache has none. */
 function effectsOf({ actions, transactions }: HandlerRun): readonly Effect[] {
 	const changing = actions.filter(({ kind, target, isQuery }) =>
-		kind === 'fetch' ? isWritingRequest(target) && !LOGS_IN.test(target) : !isQuery,
+		kind === 'fetch' ? isWritingRequest(target) : !isQuery,
 	);
 	return [...changing, ...transactions.flatMap(writesOf)];
 }

@@ -16,8 +16,8 @@ import {
 	type RecordedTransaction,
 	writesOf,
 } from '../recording/records.ts';
-import { mentions } from '../recording/sql-shape.ts';
 import { isQuantity } from '../recording/values.ts';
+import { mentions } from './guesses.ts';
 import { mayHaveSeen } from './seen-changes.ts';
 import {
 	addsToOldNumber,

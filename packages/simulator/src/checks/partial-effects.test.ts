@@ -20,7 +20,12 @@ function warningsAfter(end: Ending | undefined): readonly string[] {
 	);
 	const statement = { strings: ['update accounts set balance = balance - 1'], values: [] };
 	const transaction = { run: steps[0], committedMs: 1, actions: [], statements: [] as unknown[] };
-	transaction.statements.push({ statement, shape: shapeOf(statement.strings), transaction });
+	transaction.statements.push({
+		statement,
+		original: statement,
+		shape: shapeOf(statement.strings),
+		transaction,
+	});
 	steps[0]?.transactions.push(transaction as never);
 	const error = { '~flotilla': 'declared-error', code: 'already' };
 	const later = runOf({ ...saga, startMs: 5, end: { atMs: 6, error } });

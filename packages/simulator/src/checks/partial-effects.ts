@@ -1,5 +1,5 @@
 import { isDeclaredError } from 'flotilla';
-import { assignedValue } from '../recording/assignments.ts';
+import { changesState } from '../recording/changes-state.ts';
 import type { Recording } from '../recording/recording.ts';
 import {
 	COMPENSATED,
@@ -14,12 +14,9 @@ import {
 	type RecordedStatement,
 	writesOf,
 } from '../recording/records.ts';
-import { isCalledOff } from '../recording/values.ts';
 import { countersOf } from './counters.ts';
 import type { Suspicion } from './suspicion.ts';
 import { undoneByHand } from './undone-by-hand.ts';
-
-const AUDIT = /(?:^|_)audit_?(?:log|trail|entr|event|record)/;
 
 /**
  * Finds commands and sagas that fail with a declared error, which has the effect `none`, although their steps or the
@@ -136,13 +133,15 @@ function mayVoid(compensation: HandlerRun, acquired: readonly string[]): boolean
 	return writes.some(
 		(write) =>
 			!acquired.includes(write.shape.target as string) ||
-			write.shape.assigned.some((column) => isCalledOff(String(assignedValue(write, column)))),
+			(write.shape.verb === 'update' && changesState(write)),
 	);
 }
 
 /** An audit log also records the attempts that fail. */
 function onlyAudits(run: HandlerRun): boolean {
-	return onlyAdds(run) && tablesOf(run).every((table) => AUDIT.test(table));
+	return (
+		onlyAdds(run) && run.transactions.flatMap(writesOf).every(({ shape }) => shape.known[0]?.isLog)
+	);
 }
 
 function readsAny({ transactions }: HandlerRun, tables: readonly string[]): boolean {

@@ -1,5 +1,5 @@
 import { isDeclaredError } from 'flotilla';
-import { concernSameRows, identifiersIn } from '../recording/identifiers.ts';
+import { concernSameRows } from '../recording/identifiers.ts';
 import type { Recording } from '../recording/recording.ts';
 import {
 	type Action,
@@ -10,13 +10,10 @@ import {
 	type RecordedStatement,
 	writesOf,
 } from '../recording/records.ts';
-import { isTimeOfChange, mentions } from '../recording/sql-shape.ts';
+import { assignsTime } from '../recording/stored-times.ts';
 import { isQuantity, scalarsIn } from '../recording/values.ts';
+import { countersOf } from './counters.ts';
 import type { Suspicion } from './suspicion.ts';
-
-/** A further access token or search does no harm. */
-const HARMLESS =
-	/\b(?:o?auth\d?|connect|login)\b.*\/(?:access_)?tokens?(?:\?|$)|\/_?search(?:\?|$)/;
 
 /** Finds commands, jobs and steps whose retries have had their effect again. */
 export function repeatedEffects({ runs, transactions }: Recording): Suspicion[] {
@@ -62,7 +59,7 @@ function repeatedRequests(attempts: readonly HandlerRun[]): Suspicion[] {
 	const requests = attempts
 		.flatMap(({ actions }) => actions)
 		.filter(({ kind, target }) => kind === 'fetch' && mayHaveEffect(target))
-		.filter(({ target, isStopped }) => !isStopped && !HARMLESS.test(target));
+		.filter(({ isStopped }) => !isStopped);
 	return [...Map.groupBy(requests, ({ target }) => target).values()]
 		.flatMap((same) => [same, same.filter(({ options }) => options === undefined)])
 		.flatMap(repeatedRequest);
@@ -91,7 +88,7 @@ function repeatedRequest(requests: readonly Action[]): Suspicion[] {
 /** Whether a handler has first asked the same collection, as with `GET /charges?reference=7`. Few doubles remember what it has sent. */
 function followsLookup({ target, run, order }: Action): boolean {
 	const collection = target.replace(/^\w+ /, 'GET ').replace(/\/?(?:\?.*)?$/, '');
-	const ids = identifiersIn(run.input);
+	const ids = scalarsIn(run.input);
 	const isInCollection = (other: string): boolean => {
 		const rest = other.startsWith(collection) ? other.slice(collection.length) : undefined;
 		if (rest === undefined || !/^(?:$|[/?])/.test(rest)) return false;
@@ -160,32 +157,34 @@ function mayUndo(other: RecordedStatement, again: RecordedStatement): boolean {
 
 /** Whether a handler has any means to notice that it has made a write before. */
 function mayBeGuarded(write: RecordedStatement): boolean {
-	const { incremented, condition, tables } = write.shape;
+	const { incremented, compared, tables } = write.shape;
 	const { transactions, actions } = write.transaction.run as HandlerRun;
 	const statements = transactions.flatMap((one) => one.statements);
 	return (
 		tables.length > 1 ||
-		incremented.some((column) => mentions(condition, column)) ||
+		incremented.some((column) => compared.has(column)) ||
 		statements.some((one) => one !== write && !one.shape.isPlatform) ||
 		actions.some(({ kind }) => kind === 'call')
 	);
 }
 
 /** Whether the transaction of a write only adds amounts of its input. One that adds a difference to a target is idempotent. */
-function onlyAddsInput({ statement, shape, transaction }: RecordedStatement): boolean {
+function onlyAddsInput(write: RecordedStatement): boolean {
+	const { statement, shape, transaction } = write;
 	const given = scalarsIn(transaction.run?.input);
 	const writes = writesOf(transaction);
 	return (
 		shape.incremented.length > 0 &&
-		shape.assigned.every((one) => shape.incremented.includes(one) || isTimeOfChange(one)) &&
+		shape.assigned.every((one) => shape.incremented.includes(one) || assignsTime(write, one)) &&
 		statement.values.filter(isQuantity).every((amount) => given.includes(amount)) &&
-		writes.every((write) => accumulates(write, writes))
+		writes.every((one) => accumulates(one, writes))
 	);
 }
 
 /** Whether a write adds to the data, instead of replacing something. */
-function accumulates({ shape }: RecordedStatement, beside: readonly RecordedStatement[]): boolean {
-	if (shape.incremented.some((column) => !column.includes('version'))) return true;
+function accumulates(write: RecordedStatement, beside: readonly RecordedStatement[]): boolean {
+	const { shape } = write;
+	if (countersOf(write).length > 0) return true;
 	const isReplacing = beside.some(
 		(one) => one.shape.verb === 'delete' && one.shape.target === shape.target,
 	);

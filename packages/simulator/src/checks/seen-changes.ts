@@ -1,3 +1,5 @@
+import { hasPhrase } from 'flotilla/internal/sql';
+import { namesIn, parsedSql } from '../database/parsed-sql.ts';
 import type { RecordedStatement } from '../recording/records.ts';
 
 /**
@@ -16,9 +18,10 @@ export function mayHaveSeen(
 	return (columns ?? assigned).some((column) => mayUse(query, column));
 }
 
-function mayUse({ shape: { text }, rows = [], used }: RecordedStatement, column: string): boolean {
+function mayUse({ statement, rows = [], used }: RecordedStatement, column: string): boolean {
+	const { tokens } = parsedSql(statement.strings);
 	const uses =
-		text.split(/\W+/).filter((word) => word === column).length + Number(text.includes('*'));
+		namesIn(tokens).filter((name) => name === column).length + Number(hasPhrase(tokens, '*'));
 	if (uses === 0) return false;
 	// Otherwise it is in a condition or an expression, or has another name in the result.
 	const isOnlySelected =

@@ -9,8 +9,8 @@ import {
 	type RecordedStatement,
 	writesByTable,
 } from '../recording/records.ts';
-import { mentions } from '../recording/sql-shape.ts';
 import { fieldKeyOf } from '../recording/used-columns.ts';
+import { mentions } from './guesses.ts';
 import type { Suspicion } from './suspicion.ts';
 
 /** More than a day: most caches that expire do so sooner. */

@@ -3,11 +3,11 @@ import { statementInWords } from '../database/statement-text.ts';
 import { assignedValue, returnedValue } from '../recording/assignments.ts';
 import { bindingsOf } from '../recording/bindings.ts';
 import { numberOr } from '../recording/common-form.ts';
-import { isKeyColumn } from '../recording/identifiers.ts';
 import { outermostOf, type RecordedStatement, writesOf } from '../recording/records.ts';
-import { mentions } from '../recording/sql-shape.ts';
 import { isQuantity, scalarsIn } from '../recording/values.ts';
+import { isKeyColumn } from '../recording/word-lists.ts';
 import { countersOf, hasAddedRow } from './counters.ts';
+import { mentions } from './guesses.ts';
 
 const TOTAL = /total|sum|balance|count|funded|raised|paid|used|spent|sold|reserved/;
 

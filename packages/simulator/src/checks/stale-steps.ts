@@ -9,9 +9,9 @@ import {
 	tableOf,
 	writesOf,
 } from '../recording/records.ts';
-import { mentions } from '../recording/sql-shape.ts';
 import { fieldKeyOf } from '../recording/used-columns.ts';
 import { isQuantity, scalarsIn } from '../recording/values.ts';
+import { mentions } from './guesses.ts';
 import { keepsExtreme, pinsChangeOf } from './stale-numbers.ts';
 import type { Suspicion } from './suspicion.ts';
 

@@ -1,8 +1,9 @@
 import type { SqlRow } from 'flotilla/engine';
-import { identifiersIn, parametersOf } from '../recording/identifiers.ts';
+import { parametersOf } from '../recording/identifiers.ts';
 import type { HandlerRun, RecordedStatement } from '../recording/records.ts';
 import { timeOf } from '../recording/stored-times.ts';
 import { scalarsIn } from '../recording/values.ts';
+import { identifiersIn } from '../recording/word-lists.ts';
 
 /** A query of a command, and what the command has written after it. */
 interface Pass {

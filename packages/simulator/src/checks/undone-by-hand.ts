@@ -6,13 +6,13 @@ import {
 	tableOf,
 	writesOf,
 } from '../recording/records.ts';
-import { isCalledOff } from '../recording/values.ts';
+import { isState } from '../recording/values.ts';
 import { countersOf } from './counters.ts';
 import { movementsOf, reverses } from './movements.ts';
 
 /**
  * Finds the runs of a saga that a later step has undone in the place of a compensation, and the runs that have done so.
- * A run is undone if all its counters have moved back, and at least one of its rows is released or called off.
+ * A run is undone if all its counters have moved back, and at least one of its rows is deleted or has another state.
  */
 export function undoneByHand(family: readonly HandlerRun[]): ReadonlySet<HandlerRun | undefined> {
 	const writesIn = ({ transactions }: HandlerRun) => transactions.flatMap(writesOf);
@@ -35,6 +35,6 @@ function undoes(later: RecordedStatement, write: RecordedStatement): boolean {
 	if (tableOf(later) !== tableOf(write) || concernOtherRows(later, write, () => true)) return false;
 	if (movementsOf(later).some((one) => movementsOf(write).some((other) => reverses(one, other))))
 		return true;
-	const states = later.shape.assigned.map((column) => String(assignedValue(later, column)));
-	return countersOf(write).length === 0 && states.some(isCalledOff);
+	const values = later.shape.assigned.map((column) => assignedValue(later, column));
+	return countersOf(write).length === 0 && (later.shape.verb === 'delete' || values.some(isState));
 }

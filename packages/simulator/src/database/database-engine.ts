@@ -7,6 +7,7 @@ import type {
 	SqlRow,
 	SqlStatement,
 } from 'flotilla/engine';
+import type { TableUses } from './table-uses.ts';
 
 /**
  * The data of a database machine. It has one copy, so it shows one transaction at a time: to show another, it rolls the
@@ -21,6 +22,8 @@ export interface DatabaseEngine {
 	decide(id: string, outcome: 'commit' | 'abort'): void;
 	/** Reads the last committed state, regardless of open transactions. */
 	rows(statement: SqlStatement): readonly SqlRow[];
+	/** Says what a statement would read and write, without any effect; `undefined` if it cannot at present. */
+	usesOf(statement: SqlStatement): TableUses | undefined;
 	/** Calls `listener` directly after every commit with writes. It must not throw. */
 	onCommit(listener: () => void): void;
 	/** Forgets the open transactions. Committed and prepared ones stay. */

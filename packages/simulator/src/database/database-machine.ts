@@ -31,6 +31,7 @@ import {
 	type Request,
 } from './database-protocol.ts';
 import { Session } from './server-session.ts';
+import type { TableUses } from './table-uses.ts';
 import { Turns } from './turns.ts';
 
 export interface DatabaseMachineOptions {
@@ -122,6 +123,11 @@ export class DatabaseMachine {
 	/** Reads the last committed state, regardless of open transactions. */
 	rows(statement: SqlStatement): readonly SqlRow[] {
 		return this.#engine.rows(statement);
+	}
+
+	/** See `DatabaseEngine.usesOf`. */
+	usesOf(statement: SqlStatement): TableUses | undefined {
+		return this.#engine.usesOf(statement);
 	}
 
 	/** Calls `listener` directly after every commit. It must not throw, and gets no statements of a prepared transaction. */

@@ -13,6 +13,7 @@ import { clockOf } from '../kernel/clock.ts';
 import type { Kernel, SimulatedProcess } from '../kernel/kernel.ts';
 import { truncated } from '../kernel/truncated.ts';
 import { SimulatedSqlite } from './simulated-sqlite.ts';
+import type { TableUses } from './table-uses.ts';
 import { valuesText } from './values-text.ts';
 
 /** The database engines of a process, which has its own copy of the platform's modules. */
@@ -77,6 +78,10 @@ export class EmbeddedStorage {
 
 	rows(name: string, sql: string, values: readonly SqliteValue[]): readonly SqlRow[] {
 		return this.file(name).rows(sql, values);
+	}
+
+	usesOf(name: string, sql: string): TableUses | undefined {
+		return this.#files.get(name)?.usesOf(sql);
 	}
 
 	onCommit(name: string, listener: () => void): void {

@@ -1,3 +1,4 @@
+import { codeOf } from 'flotilla/internal/sql';
 import { Latest } from '../kernel/collections.ts';
 import { limits } from '../limits.ts';
 import type { SimulatedSqlite } from './simulated-sqlite.ts';
@@ -12,7 +13,13 @@ interface Template {
 const templates = new Latest<Template>(limits.databaseTemplates);
 
 /** An image lacks settings, temporary and attached tables, the buffers of virtual ones, and the violations that a commit would reject. */
-const CONNECTION_STATE = /\b(?:pragma|attach|temp|temporary|virtual|deferred)\b/i;
+const CONNECTION_STATE = ['pragma', 'attach', 'temp', 'temporary', 'virtual', 'deferred'];
+
+function hasConnectionState(script: string): boolean {
+	return codeOf(script, 'sqlite').some(({ value }) =>
+		CONNECTION_STATE.includes(value.toLowerCase()),
+	);
+}
 
 /**
  * The scripts with which a transaction begins on an empty database. Every run of an app sends the same ones, so later runs
@@ -46,7 +53,7 @@ export class FirstMigrations {
 		for (const script of this.#skipped.splice(0)) {
 			const { impureCalls } = this.#sqlite;
 			this.#run(script);
-			if (this.#sqlite.impureCalls > impureCalls || CONNECTION_STATE.test(script))
+			if (this.#sqlite.impureCalls > impureCalls || hasConnectionState(script))
 				this.#isReusable = false;
 		}
 	}

@@ -5,12 +5,11 @@ import {
 	type SqliteStatement,
 	type SqliteValue,
 } from 'flotilla/internal';
+import { codeOf, firstWordOf, splitScript } from 'flotilla/internal/sql';
+import { memoizedBySql } from './parsed-sql.ts';
 
 /** The settings of `pragma synchronous` from which on a COMMIT syncs the write-ahead log. */
 const FULL = 2;
-
-/** Strings, quoted names and comments, in which a semicolon ends no statement. */
-export const NO_CODE: RegExp = /'[^']*'|"[^"]*"|`[^`]*`|\[[^\]]*\]|--[^\n]*|\/\*[\s\S]*?\*\//g;
 
 /**
  * An executed statement with everything that it got from its environment, so that it can be
@@ -62,7 +61,7 @@ export class LoggedConnection implements ChangesetConnection {
 	prepare(sql: string): SqliteStatement {
 		this.#assertOpen();
 		const statement = this.#inner.prepare(this.#options.rewrite(sql));
-		const kind = kindOf(sql);
+		const kind = kindOf(firstWord(sql));
 		const isQuery = onlyReads(sql);
 		const perform = <R>(values: readonly SqliteValue[], run: () => R): R => {
 			this.#assertOpen();
@@ -77,8 +76,7 @@ export class LoggedConnection implements ChangesetConnection {
 	}
 
 	exec(sql: string): void {
-		const kinds = sql.replaceAll(NO_CODE, ' ').split(';').map(kindOf);
-		const kind = (['writes', 'structures'] as const).find((one) => kinds.includes(one)) ?? 'reads';
+		const kind = kindOfScript(sql);
 		if (kind === 'reads') this.#unlogged(sql, () => this.#inner.exec(sql));
 		else this.#logged({ sql, values: undefined, kind }, () => this.#inner.exec(sql));
 	}
@@ -120,7 +118,7 @@ export class LoggedConnection implements ChangesetConnection {
 	#unlogged<R>(sql: string, run: () => R): R {
 		this.#assertOpen();
 		const result = run();
-		if (/\bsynchronous\b/i.test(sql)) this.#isSynced = this.#synchronous() >= FULL;
+		if (namesSynchronous(sql)) this.#isSynced = this.#synchronous() >= FULL;
 		if (sql.startsWith('pragma foreign_keys =')) this.#checksForeignKeys = sql.endsWith('on');
 		return result;
 	}
@@ -179,11 +177,19 @@ export class LoggedConnection implements ChangesetConnection {
 /** Whether a statement may write, or only structures the transaction, such as a savepoint. */
 type Kind = 'reads' | 'writes' | 'structures';
 
-function kindOf(sql: string): Kind {
-	const word = firstWord(sql);
+function kindOf(word: string): Kind {
 	if (reading.has(word)) return 'reads';
 	return structuring.has(word) ? 'structures' : 'writes';
 }
+
+const kindOfScript = memoizedBySql((script): Kind => {
+	const kinds = splitScript(script, 'sqlite').map(({ tokens }) => kindOf(firstWordOf(tokens)));
+	return (['writes', 'structures'] as const).find((one) => kinds.includes(one)) ?? 'reads';
+});
+
+const namesSynchronous = memoizedBySql((sql) =>
+	codeOf(sql, 'sqlite').some(({ value }) => value.toLowerCase() === 'synchronous'),
+);
 
 /** Most transactions end with `commit`, which needs no search for the first word. */
 function isRollback(sql: string): boolean {
@@ -214,8 +220,4 @@ const structuring: ReadonlySet<string> = new Set([
 	'release',
 ]);
 
-/** Returns the first word in lower case, after whitespace, semicolons and comments. */
-function firstWord(sql: string): string {
-	const found = /^(?:\s|;|--[^\n]*(?:\n|$)|\/\*[\s\S]*?\*\/)*([a-z]+)/i.exec(sql);
-	return found?.[1]?.toLowerCase() ?? '';
-}
+const firstWord = memoizedBySql((sql) => firstWordOf(codeOf(sql, 'sqlite')));

@@ -362,3 +362,54 @@ test('a server is not lent again after it has linked a library', async (context)
 	begin().script(`load 'pgoutput'`);
 	assert.equal(server.reset(), false);
 });
+
+const accounts = `
+	create table kunden (id int primary key, mandant text default current_setting('app.mandant', true));
+	create table konten (inhaber int references kunden on delete cascade, stand int, am timestamptz);
+	create view reiche as select id from kunden join konten on id = inhaber where stand > 9`;
+
+test('PostgreSQL says which tables a statement reads and writes', async (context) => {
+	const { engine } = await open(context, accounts);
+	const usesOf = (text: string) => engine.usesOf({ strings: text.split('?'), values: [] });
+	const namesOf = (text: string) =>
+		[usesOf(text)?.read, usesOf(text)?.written].map((tables) =>
+			tables?.map(({ name }) => name).toSorted(),
+		);
+	assert.deepEqual(namesOf('select * from reiche where id = ?'), [['konten', 'kunden'], []]);
+	assert.deepEqual(namesOf('select extract(year from am) from konten'), [['konten'], []]);
+	assert.deepEqual(namesOf('update konten set stand = (select max(id) from reiche)'), [
+		['konten', 'kunden'],
+		['konten'],
+	]);
+	assert.deepEqual(usesOf('select from kunden, konten')?.read, [
+		{
+			name: 'kunden',
+			columns: ['id', 'mandant'],
+			primaryKey: ['id'],
+			keys: ['id'],
+			hasActionOnDelete: false,
+			hasDefaultOfSession: true,
+		},
+		{
+			name: 'konten',
+			columns: ['inhaber', 'stand', 'am'],
+			primaryKey: [],
+			keys: ['inhaber'],
+			hasActionOnDelete: true,
+			hasDefaultOfSession: false,
+		},
+	]);
+});
+
+test('a question about a statement leaves the open transaction as it is', async (context) => {
+	const { engine, begin, rows } = await open(context, things);
+	const { run, commit } = begin();
+	const locks = `select count(*)::int as n from pg_locks where relation = 'things'::regclass`;
+	assert.deepEqual(run(locks), [{ n: 0 }]);
+	for (const text of [addThing, `select 1; ${addThing}`, 'select nothing from things', 'nonsense'])
+		assert.notEqual(engine.usesOf(statementOf(text)), undefined);
+	assert.deepEqual(run(locks), [{ n: 0 }]);
+	run(addThing);
+	commit();
+	assert.deepEqual(rows('select id from things'), [{ id: 1 }]);
+});

@@ -18,8 +18,10 @@ import {
 	lockedOut,
 } from './database-engine.ts';
 import { onlyReads } from './logged-connection.ts';
+import { askingFunction, PostgresCatalogue } from './postgres-catalogue.ts';
 import { Sequences, sequenceFunctions, type TakenNumbers } from './sequences.ts';
 import { type SideEffect, SideEffects } from './side-effects.ts';
+import type { TableUses } from './table-uses.ts';
 
 const hasWritten = sql`select 1 where pg_current_xact_id_if_assigned() is not null`;
 
@@ -47,6 +49,7 @@ export class PostgresEngine implements DatabaseEngine {
 	readonly #surroundings: EngineSurroundings;
 	readonly #sequences: Sequences;
 	readonly #sideEffects: SideEffects;
+	readonly #catalogue: PostgresCatalogue;
 	readonly #listeners: (() => void)[] = [];
 	/** The transaction that is open in the only session. */
 	#resident: Transaction | undefined;
@@ -66,6 +69,7 @@ export class PostgresEngine implements DatabaseEngine {
 		this.#surroundings = surroundings;
 		this.#sequences = new Sequences(server);
 		this.#sideEffects = new SideEffects(server);
+		this.#catalogue = new PostgresCatalogue(server);
 		this.#startAlone(0);
 		if (isRestored) this.#sideEffects.readCatalog();
 		else this.#setUp();
@@ -80,6 +84,7 @@ export class PostgresEngine implements DatabaseEngine {
 			steps: [],
 			holdsLock: false,
 			hasSavepoint: false,
+			hasScript: false,
 			isOpaque: false,
 		};
 		return {
@@ -100,6 +105,8 @@ export class PostgresEngine implements DatabaseEngine {
 			},
 			script: (text) => {
 				transaction.isOpaque = true;
+				transaction.hasScript = true;
+				this.#catalogue.forget();
 				this.#now(() => this.#sequences.unwatched(() => this.#script(transaction, text)));
 				if (access === 'write') this.#sideEffects.readCatalog();
 			},
@@ -112,6 +119,7 @@ export class PostgresEngine implements DatabaseEngine {
 		return (text) => {
 			this.#startAlone(this.#drawSeed());
 			this.#isEmpty = false;
+			this.#catalogue.forget();
 			const server = this.#server;
 			try {
 				if (path === undefined) server.prepareMigration('session');
@@ -145,6 +153,12 @@ export class PostgresEngine implements DatabaseEngine {
 		});
 	}
 
+	usesOf({ strings }: SqlStatement): TableUses | undefined {
+		// A template consists of the requests of its migrations.
+		if (this.#resident?.access === 'exclusive') return undefined;
+		return runOutside(() => this.#catalogue.usesOf(strings));
+	}
+
 	onCommit(listener: () => void): void {
 		this.#listeners.push(listener);
 	}
@@ -158,7 +172,7 @@ export class PostgresEngine implements DatabaseEngine {
 	close(): void {}
 
 	#setUp(): void {
-		this.#server.script(sequenceFunctions);
+		this.#server.script(`${sequenceFunctions}; ${askingFunction}`);
 		this.#server.serve(this.#surroundings.service, this.#declaration);
 	}
 
@@ -227,6 +241,7 @@ export class PostgresEngine implements DatabaseEngine {
 		this.#sequences.settle();
 		// Its end may have run deferred triggers, or have undone the restart of a sequence.
 		if (transaction.isOpaque) this.#sequences.forget();
+		if (transaction.hasScript || transaction.access === 'exclusive') this.#catalogue.forget();
 		// A lock of the session would outlast the transaction, and all connections share the session.
 		if (transaction.holdsLock) this.#server.script('select pg_advisory_unlock_all()');
 	}
@@ -317,6 +332,7 @@ interface Transaction {
 	readonly steps: Step[];
 	holdsLock: boolean;
 	hasSavepoint: boolean;
+	hasScript: boolean;
 	/** Whether it has run a script, or a statement that may have any side effect. */
 	isOpaque: boolean;
 }

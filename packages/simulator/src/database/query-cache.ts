@@ -3,11 +3,16 @@ import type { SqlRow } from 'flotilla/engine';
 import type { SqliteValue } from 'flotilla/internal';
 import { limits } from '../limits.ts';
 import { changesOnlyRows, type Entry } from './logged-connection.ts';
-import { TableDependencies } from './table-dependencies.ts';
+import { type SqliteSchema, schemaOf } from './sqlite-schema.ts';
+import type { Table } from './table-uses.ts';
+
+/** `schemaOf` knows neither temporary nor attached tables. */
+const OTHER_SCHEMAS = `
+	select 1 from sqlite_temp_schema union all select 1 from pragma_database_list where seq > 1`;
 
 interface Query {
-	/** See `TableDependencies.writersOf`. */
-	readonly writers: RegExp | undefined;
+	/** The tables that it reads; `undefined` if its result may change without a write to them. */
+	readonly tables: readonly Table[] | undefined;
 	/** By the parameters. */
 	readonly results: Map<string, readonly SqlRow[]>;
 }
@@ -19,7 +24,7 @@ interface Query {
 export class QueryCache {
 	readonly #database: DatabaseSync;
 	readonly #queries = new Map<string, Query>();
-	#dependencies: TableDependencies | undefined;
+	#schema: SqliteSchema | undefined;
 
 	constructor(database: DatabaseSync) {
 		this.#database = database;
@@ -35,7 +40,7 @@ export class QueryCache {
 	set(sql: string, values: readonly SqliteValue[], rows: readonly SqlRow[]): void {
 		if (!values.every(fitsJson) || rows.length > limits.cachedRows) return;
 		const query = this.#queries.get(sql) ?? this.#add(sql);
-		if (query?.writers === undefined || query.results.size >= limits.cachedResults) return;
+		if (query?.tables === undefined || query.results.size >= limits.cachedResults) return;
 		query.results.set(JSON.stringify(values), rows.map(copyOf));
 	}
 
@@ -45,21 +50,28 @@ export class QueryCache {
 		const writes = entries.filter(({ kind }) => kind === 'writes');
 		if (!writes.every(changesOnlyRows)) {
 			this.#queries.clear();
-			this.#dependencies = undefined;
+			this.#schema = undefined;
+			return;
 		}
-		for (const { writers, results } of this.#queries.values()) {
-			if (results.size === 0) continue;
+		const schema = this.#schema as SqliteSchema;
+		for (const { sql, changes } of writes) {
 			// A changeset has no text.
-			if (writes.some(({ sql, changes }) => changes !== undefined || writers?.test(sql)))
-				results.clear();
+			const isKnown = changes === undefined && !schema.hasVirtualTable;
+			const written = isKnown ? schema.usesOf(sql)?.written : undefined;
+			for (const { tables, results } of this.#queries.values()) {
+				if (results.size > 0 && (written?.some((table) => tables?.includes(table)) ?? true))
+					results.clear();
+			}
 		}
 	}
 
 	/** Keeps the first queries. Checks run in a cycle, so each would be evicted before its next run. */
 	#add(sql: string): Query | undefined {
 		if (this.#queries.size >= limits.cachedQueries) return undefined;
-		this.#dependencies ??= new TableDependencies(this.#database);
-		const query = { writers: this.#dependencies.writersOf(sql), results: new Map() };
+		this.#schema ??= schemaOf(this.#database);
+		const isAlone = this.#database.prepare(OTHER_SCHEMAS).get() === undefined;
+		const uses = isAlone ? this.#schema.usesOf(sql) : undefined;
+		const query = { tables: uses?.readsInternalState ? undefined : uses?.read, results: new Map() };
 		this.#queries.set(sql, query);
 		return query;
 	}

@@ -1,5 +1,11 @@
 import type { SqlStatement } from 'flotilla/engine';
 import type { SqliteConnection, SqliteStatement } from 'flotilla/internal';
+import { codeOf, hasPhrase } from 'flotilla/internal/sql';
+import { memoizedBySql, parsedSql } from './parsed-sql.ts';
+
+const hasAutoincrement = memoizedBySql((definition) =>
+	hasPhrase(codeOf(definition, 'sqlite'), 'autoincrement'),
+);
 
 /** The last id that a statement took, and the last id of the table before. */
 export interface TakenIds {
@@ -74,15 +80,16 @@ export class RowIds {
 	#tableOf(strings: readonly string[]): string | undefined {
 		const known = this.#tables.get(strings);
 		if (known !== undefined) return known.table;
-		const name = /\binsert\s+into\s+"?(\w+)/i.exec(strings.join('?'))?.[1];
-		const table = name !== undefined && this.#hasTakenIds(name) ? name : undefined;
+		const { verb, target = '' } = parsedSql(strings);
+		const table = verb === 'insert' ? this.#withTakenIds(target) : undefined;
 		this.#tables.set(strings, { table });
 		return table;
 	}
 
-	#hasTakenIds(table: string): boolean {
-		const sql = `select 1 from sqlite_schema where name = ? and sql like '%autoincrement%'`;
-		return this.#compiled(sql).all([table]).length > 0;
+	#withTakenIds(table: string): string | undefined {
+		const sql = `select name, sql from sqlite_schema where type = 'table' and name = ? collate nocase`;
+		const [row] = this.#compiled(sql).all([table]);
+		return row !== undefined && hasAutoincrement(String(row.sql)) ? String(row.name) : undefined;
 	}
 
 	#compiled(sql: string): SqliteStatement {

@@ -5,8 +5,12 @@ import {
 	NodeSqliteConnection,
 	type SqliteValue,
 } from 'flotilla/internal';
+import { beginsWith, codeOf, hasPhrase } from 'flotilla/internal/sql';
 import { type Entry, LoggedConnection, onlyReads } from './logged-connection.ts';
+import { memoizedBySql } from './parsed-sql.ts';
 import { QueryCache } from './query-cache.ts';
+import { schemaOf } from './sqlite-schema.ts';
+import type { TableUses } from './table-uses.ts';
 import { replaceImpureFunctions, type Surroundings } from './virtual-functions.ts';
 
 /**
@@ -25,7 +29,10 @@ interface Disk {
 const CHECKPOINT_COMMITS = 200;
 
 /** Without one of these words, a statement that begins with `with` cannot write. */
-const QUERY_WITH_CTE = /^\s*with\b(?!.*\b(?:into|update|delete)\b)/is;
+const isQuery = memoizedBySql((sql) => {
+	const tokens = codeOf(sql, 'sqlite');
+	return onlyReads(sql) || (beginsWith(tokens, 'with') && !hasPhrase(tokens, 'into|update|delete'));
+});
 
 /**
  * A SQLite database in memory with simulated time and randomness, for one connection at a time. It
@@ -134,10 +141,15 @@ export class SimulatedSqlite {
 		return this.#connection === undefined ? read() : this.#connection.withoutOpenWrites(read);
 	}
 
+	/** Says what a statement would read and write; `undefined` if SQLite cannot compile it. */
+	usesOf(sql: string): TableUses | undefined {
+		return schemaOf(this.#database).usesOf(sql);
+	}
+
 	#read(sql: string, values: readonly SqliteValue[]): readonly SqlRow[] {
 		const prepare = () => this.#prepared.getOrInsertComputed(sql, () => this.#prepareOne(sql));
 		const select = (): SqlRow[] => prepare().all(...values) as SqlRow[];
-		if (!onlyReads(sql) && !QUERY_WITH_CTE.test(sql)) return this.#withoutWriting(select);
+		if (!isQuery(sql)) return this.#withoutWriting(select);
 		const { impureCalls } = this;
 		const rows = select();
 		if (this.impureCalls === impureCalls) this.#results.set(sql, values, rows);

@@ -20,6 +20,7 @@ import { onlyReads } from './logged-connection.ts';
 import { withOpaqueParameters } from './opaque-parameters.ts';
 import { RowIds, type TakenIds } from './row-ids.ts';
 import { SimulatedSqlite } from './simulated-sqlite.ts';
+import type { TableUses } from './table-uses.ts';
 
 /** SQLite as the engine of a database machine, for portable SQL. An undisturbed transaction costs nothing extra. */
 export class SqliteEngine implements DatabaseEngine {
@@ -84,6 +85,10 @@ export class SqliteEngine implements DatabaseEngine {
 
 	rows({ strings, values }: SqlStatement): readonly SqlRow[] {
 		return this.#sqlite.rows(strings.join('?'), values as readonly SqliteValue[]);
+	}
+
+	usesOf({ strings }: SqlStatement): TableUses | undefined {
+		return this.#sqlite.usesOf(strings.join('?'));
 	}
 
 	onCommit(listener: () => void): void {

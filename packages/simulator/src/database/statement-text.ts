@@ -1,5 +1,7 @@
-import type { SqlStatement, SqlValue } from 'flotilla/engine';
+import type { Dialect, SqlStatement, SqlValue } from 'flotilla/engine';
+import { codeOf } from 'flotilla/internal/sql';
 import { truncated } from '../kernel/truncated.ts';
+import { memoizedBySql } from './parsed-sql.ts';
 
 /** How much text of a statement a trace entry shows. */
 const WORDS_LENGTH = 400;
@@ -15,7 +17,7 @@ export function statementInWords(
 	return truncated(text.replaceAll(/\s+/g, ' ').trim(), lengthMax);
 }
 
-function valueInWords(value: SqlValue): string {
+export function valueInWords(value: SqlValue): string {
 	if (typeof value === 'bigint') return String(value);
 	const isJson = typeof value === 'object' && value !== null && 'json' in value;
 	return isJson ? `'${value.json}'` : JSON.stringify(value);
@@ -38,17 +40,15 @@ export function asTemplate(statement: SqlStatement): SqlStatement {
 	return { strings, values: indexes.map((index) => statement.values[index] ?? null) };
 }
 
-/** Literals, quoted names and comments, which only hide what they contain; or a placeholder. */
-const TOKEN = /'[^']*'|"[^"]*"|--.*|\/\*[\s\S]*?\*\/|\$(\d+)|\?/g;
-
-function split(text: string): Split {
-	const tokens = [...text.matchAll(TOKEN)];
-	const numbered = tokens.filter(([, number]) => number !== undefined);
+const split = memoizedBySql((text): Split => {
+	const parametersIn = (dialect: Dialect) =>
+		codeOf(text, dialect).filter(({ kind }) => kind === 'parameter');
 	// In PostgreSQL, `?` is an operator.
-	const places = numbered.length > 0 ? numbered : tokens.filter(([token]) => token === '?');
-	const starts = [0, ...places.map((place) => place.index + place[0].length)];
+	const numbered = parametersIn('postgres');
+	const places = numbered.length > 0 ? numbered : parametersIn('sqlite');
+	const starts = [0, ...places.map(({ end }) => end)];
 	return {
-		strings: starts.map((start, index) => text.slice(start, places[index]?.index)),
-		indexes: places.map(([, number], index) => (number === undefined ? index : Number(number) - 1)),
+		strings: starts.map((start, index) => text.slice(start, places[index]?.start)),
+		indexes: places.map(({ value }, index) => (Number(value.slice(1)) || index + 1) - 1),
 	};
-}
+});

@@ -1,4 +1,12 @@
 import { basename } from 'node:path';
+import {
+	afterPhrase,
+	codeOf,
+	contentAt,
+	indexOnLevel,
+	isSyntax,
+	nameAt,
+} from 'flotilla/internal/sql';
 import type { Finding } from './investigate.ts';
 import {
 	callsOf,
@@ -22,8 +30,8 @@ const END_SHARE = 0.45;
 /** A shorter end says nothing. */
 const END_MIN = 10;
 
-/** The beginning of a line that matters more than its end: an upsert up to its conflict, or the name before an input. */
-const KEPT = /^insert into .*?(?= on conflict)|^[^{"]*@\d+\/\w+[^{"]*(?= \{)/i;
+/** The name of an operation or an event before its input. */
+const BEFORE_INPUT = /^[^{"]*@\d+\/\w+[^{"]*(?= \{)/;
 
 const MARKS: Readonly<Record<Moment['kind'], string>> = {
 	start: '▶ ',
@@ -108,7 +116,7 @@ function placeOf({ source, caller }: Moment): string {
 function textOf({ text: whole, result }: Moment, room: number): string {
 	const fits = whole.length + (result?.length ?? 0) <= room;
 	const text = fits ? whole : withoutColumns(whole);
-	const kept = KEPT.exec(text)?.[0].length ?? 0;
+	const kept = keptLengthOf(text);
 	if (result === undefined) return shorten(text, room, endShareBeside(kept, room));
 	const length = Math.max(Math.floor(room * 0.4), room - text.length - 3);
 	// A row begins with the columns that matter.
@@ -118,7 +126,21 @@ function textOf({ text: whole, result }: Moment, room: number): string {
 
 /** The values of an insert say more than the names of its columns. */
 function withoutColumns(text: string): string {
-	return text.replace(/^(insert into \S+ (?:as \w+ )?)\([^)]*\)(?= values)/i, '$1(…)');
+	const tokens = codeOf(text, 'sqlite');
+	const table = nameAt(tokens, afterPhrase(tokens, 0, 'insert into'))?.next ?? -1;
+	const open = Math.max(table, afterPhrase(tokens, table, 'as _'));
+	if (!isSyntax(tokens[open], '(')) return text;
+	const close = open + contentAt(tokens, open).length + 1;
+	if (!isSyntax(tokens[close + 1], 'values')) return text;
+	return `${text.slice(0, tokens[open]?.end)}…${text.slice(tokens[close]?.start)}`;
+}
+
+/** The beginning of a line matters more than its end: an upsert up to its conflict, or the name before an input. */
+function keptLengthOf(text: string): number {
+	const tokens = codeOf(text, 'sqlite');
+	const conflict = indexOnLevel(tokens, 0, 'on conflict');
+	const isUpsert = isSyntax(tokens[0], 'insert') && isSyntax(tokens[conflict], 'on');
+	return (isUpsert ? tokens[conflict - 1]?.end : BEFORE_INPUT.exec(text)?.[0].length) ?? 0;
 }
 
 /** The share of the end of a line, if that many characters at its beginning matter more. */

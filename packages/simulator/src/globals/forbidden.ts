@@ -202,7 +202,8 @@ function runVirtually(
 	run: () => unknown,
 ): unknown {
 	makeVirtual(database, machine);
-	if (typeof sql !== 'string' || !NAMES_FILES.test(sql)) return run();
+	if (typeof sql !== 'string' || !NAMES_FILES.some((word) => sql.toLowerCase().includes(word)))
+		return run();
 	// Also called for `vacuum into`, which attaches its target.
 	database.setAuthorizer((action, path) => {
 		if (action === constants.SQLITE_ATTACH && path !== '' && path !== ':memory:')
@@ -217,7 +218,7 @@ function runVirtually(
 }
 
 /** Words with which SQL could access a file. Most statements have neither, and need no check. */
-const NAMES_FILES = /attach|vacuum/i;
+const NAMES_FILES = ['attach', 'vacuum'];
 
 function makeVirtual(database: DatabaseSync, machine: SimulatedProcess): void {
 	if (isVirtual(database)) return;

@@ -40,3 +40,23 @@ export function mapped<T, R>(
 		Object.entries(members).map(([name, member]) => [name, map(name, member)]),
 	);
 }
+
+/** Caches the result of a pure function of a text. It begins anew once its texts together exceed a length. */
+export function memoizedByText<V>(
+	compute: (text: string) => V,
+	lengthMax: number,
+): (text: string) => V {
+	const results = new Map<string, V>();
+	let length = 0;
+	const add = (text: string): V => {
+		length += text.length;
+		return compute(text);
+	};
+	return (text) => {
+		if (length > lengthMax) {
+			results.clear();
+			length = 0;
+		}
+		return results.getOrInsertComputed(text, add);
+	};
+}

@@ -1,12 +1,41 @@
-import { bindingsOf } from './bindings.ts';
+import { beginsWith, isSyntax, nameOf, type Term } from 'flotilla/internal/sql';
+import { parsedSql } from '../database/parsed-sql.ts';
+import { constantOf } from './bindings.ts';
 import { insertedValues, type StatementWithColumns } from './inserted-values.ts';
 import type { RecordedStatement } from './records.ts';
+import { indexOfOldValue } from './sql-shape.ts';
 
-const CONSTANTS: Readonly<Record<string, boolean | null>> = {
-	true: true,
-	false: false,
-	null: null,
-};
+/** An addition to the old value of a column, or a subtraction from it. */
+export interface Sum {
+	readonly sign: 1 | -1;
+	/** The first operand after the sign, if it is a parameter or a literal. */
+	readonly amount: unknown;
+	readonly isLiteral: boolean;
+	/** Whether the value has no other term than the old one and one operand, which may be a column. */
+	readonly isPlain: boolean;
+}
+
+/** Returns the expression that a statement assigns to a column; empty if there is none. */
+export function assignedTerm({ statement }: StatementWithColumns, column: string): Term {
+	const { assignments } = parsedSql(statement.strings);
+	return assignments.findLast((one) => one.column.toLowerCase() === column)?.value ?? [];
+}
+
+/** Reads an assignment such as `n = n + ?`. */
+export function sumOf(write: StatementWithColumns, column: string): Sum | undefined {
+	const term = assignedTerm(write, column);
+	const at = indexOfOldValue(term, column);
+	const sign = (['+', '-'] as const).find((one) => isSyntax(term[at + 1], one));
+	if (at === -1 || sign === undefined) return undefined;
+	const isOperand = (part: Term): boolean =>
+		part.every((token, index) => index % 2 === 0 || isSyntax(token, '.'));
+	return {
+		sign: sign === '+' ? 1 : -1,
+		amount: constantOf(term.slice(at + 2, at + 3), write.statement.values),
+		isLiteral: term[at + 2]?.kind === 'number',
+		isPlain: isOperand(term.slice(0, at + 1)) && isOperand(term.slice(at + 2)),
+	};
+}
 
 /**
  * Returns the value that a statement sets a column to, whether it is a parameter or a literal; `undefined` for an expression.
@@ -14,26 +43,12 @@ const CONSTANTS: Readonly<Record<string, boolean | null>> = {
  * @param column One of `shape.assigned`.
  */
 export function assignedValue(write: StatementWithColumns, column: string): unknown {
-	const { statement } = write;
-	const [assignments = ''] = statement.strings
-		.join('?')
-		.replaceAll('"', '')
-		.split(/\b(?:where|returning)\b/i, 1);
-	const assigning = (value: string) =>
-		new RegExp(`\\b${column}\\s*=\\s*(?:${value})\\s*(?:,|$)`, 'i');
-	const role = assigning(`excluded\\.${column}`).test(assignments) ? 'inserted' : 'assigned';
-	const bound = bindingsOf(statement).findLast(
-		(use) => use.role === role && use.column.toLowerCase() === column,
-	);
-	if (bound !== undefined) return bound.value;
-	if (role === 'inserted') {
-		const values = insertedValues(write, column);
-		return values.length === 1 ? values[0] : undefined;
-	}
-	const literal = assigning(`'([^']*)'|(true|false|null|\\d+)`);
-	const [, text, word] = literal.exec(assignments) ?? [];
-	if (word === undefined) return text;
-	return /\d/.test(word) ? Number(word) : CONSTANTS[word.toLowerCase()];
+	const term = assignedTerm(write, column);
+	const isInserted =
+		term.length === 3 && nameOf(term[0]) === 'excluded' && beginsWith(term, '_ . _');
+	if (!isInserted) return constantOf(term, write.statement.values);
+	const values = insertedValues(write, String(nameOf(term[2])).toLowerCase());
+	return values.length === 1 ? values[0] : undefined;
 }
 
 /**
@@ -67,10 +82,7 @@ export function conditionHas(
 export function conditionStringsOf({
 	statement,
 }: Pick<RecordedStatement, 'statement'>): readonly string[] {
-	const [, ...conditions] = statement.strings.join('?').split(/\bwhere\b/i);
-	const literals = conditions.flatMap((condition) => condition.match(/'[^']*'/g) ?? []);
-	const parameters = bindingsOf(statement).flatMap(({ role, value }) =>
-		role === 'selecting' && typeof value === 'string' ? value : [],
-	);
-	return [...literals.map((literal) => literal.slice(1, -1)), ...parameters];
+	return parsedSql(statement.strings)
+		.condition.map((token) => constantOf([token], statement.values))
+		.filter((value) => typeof value === 'string');
 }

@@ -12,6 +12,8 @@ const statements = {
 	'insert into t (id) values (?) on conflict (id) do update set a = ? where t.a <> ?':
 		'inserted id, assigned a, selecting',
 	'update t set n = ? * ? where id not in (?)': 'assigned, assigned, selecting',
+	'update t set (a, größe) = (?, ?), n = (select n from u where id = ?), b = ? where id = ?':
+		'assigned a, assigned größe, assigned, assigned b, selecting id',
 	'insert into t values (?, ?)': 'assigned, assigned',
 };
 

@@ -1,16 +1,23 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { Table } from '../database/table-uses.ts';
 import { commonStatement } from './common-form.ts';
 import { concernSameRows } from './identifiers.ts';
 import type { RecordedStatement } from './records.ts';
-import { shapeOf } from './sql-shape.ts';
+import { TableTraits } from './table-traits.ts';
 
 /** Makes the statement of a query library, with a parameter for each `{value}`. */
 function recorded(text: string, hasUniqueId = true): RecordedStatement {
 	const strings = [text.replaceAll(/\{.*?\}/g, '?')];
 	const values = text.match(/(?<=\{).*?(?=\})/g) ?? [];
 	const statement = commonStatement({ strings, values, isRaw: true });
-	return { statement, shape: shapeOf(strings), hasUniqueId } as RecordedStatement;
+	const keys = ['id', 'site', 'door', 'seat', 'owner'];
+	const primaryKey = hasUniqueId ? ['id'] : ['id', 'version'];
+	const table = { name: 't', columns: ['seat', 'a'], primaryKey, keys } as unknown as Table;
+	const traits = new TableTraits();
+	traits.askDatabase = () => ({ read: [table], written: [] });
+	const shape = traits.shapeOf({ service: 'a', machine: 'a' }, statement);
+	return { statement, shape } as RecordedStatement;
 }
 
 const upsert = (conflict: string, key: string, label: string): string =>

@@ -1,34 +1,45 @@
+import { itemsAt } from 'flotilla/internal/sql';
+import { namesIn, parsedSql } from '../database/parsed-sql.ts';
 import { memoized } from '../kernel/collections.ts';
 import { type Binding, bindingsOf } from './bindings.ts';
 import type { RecordedStatement } from './records.ts';
-import { mentions } from './sql-shape.ts';
-import { isState, isStateColumn } from './values.ts';
+import { isState } from './values.ts';
 
 const LENGTH_MAX = 200;
 
-/** Whether the name of a column or a field suggests that it identifies something. */
-export function isKeyColumn(name: string): boolean {
-	return /(?:^|_)(?:id|key|code|number|name|sku|ref)$|(?:Id|Key|Code|Number|Ref)$/.test(name);
+/** Whether a column names rows in one of the tables of a statement. See `KnownTable.isKey`. */
+export function isKeyOf({ shape }: Pick<RecordedStatement, 'shape'>, column: string): boolean {
+	return shape.known.some((table) => table.isKey(column));
 }
 
-/** Returns the strings in a value, which may name rows. Numbers are too often equal by chance, unless they are ids. */
-export function identifiersIn(value: unknown, name = ''): readonly string[] {
-	if (typeof value === 'number') return isKeyColumn(name) ? [String(value)] : [];
+/**
+ * Returns the strings in a value, which may name rows. Numbers are too often equal by chance, unless they are keys.
+ *
+ * @param isKey Takes the name of a column or a field.
+ */
+export function identifiersAmong(
+	value: unknown,
+	isKey: (name: string) => boolean,
+	name = '',
+): readonly string[] {
+	if (typeof value === 'number') return isKey(name) ? [String(value)] : [];
 	if (typeof value === 'string') {
 		if (/^[[{]/.test(value)) return value.match(/(?<=[:,[]")[^"\\]+(?="[,}\]])/g) ?? [];
 		return value !== '' && value.length <= LENGTH_MAX ? [value] : [];
 	}
 	if (typeof value !== 'object' || value === null || ArrayBuffer.isView(value)) return [];
-	return Object.entries(value).flatMap(([key, member]) => identifiersIn(member, key));
+	return Object.entries(value).flatMap(([key, member]) => identifiersAmong(member, isKey, key));
 }
 
 /** The identifiers in the parameters of a statement. */
-export const parametersOf: (recorded: Pick<RecordedStatement, 'statement'>) => readonly string[] =
-	memoized(({ statement }) => bindingsOf(statement).flatMap(identifiersOfBinding));
+export const parametersOf: (recorded: RecordedStatement) => readonly string[] = memoized(
+	(recorded) => identifiersOfBindings(recorded, bindingsOf(recorded.statement)),
+);
 
 /** The identifiers in the parameters and in the result of a statement. */
 export function identifiersOf(recorded: RecordedStatement): readonly string[] {
-	return [...parametersOf(recorded), ...identifiersIn(recorded.rows)];
+	const returned = identifiersAmong(recorded.rows, (column) => isKeyOf(recorded, column));
+	return [...parametersOf(recorded), ...returned];
 }
 
 /** Whether two statements probably concern the same rows: those of one table, by common parameters. */
@@ -50,7 +61,7 @@ export function concernSameRows(narrower: RecordedStatement, other: RecordedStat
 export function concernOtherRows(
 	one: RecordedStatement,
 	other: RecordedStatement,
-	isKey: (column: string) => boolean = isKeyColumn,
+	isKey: (column: string) => boolean = (column) => isKeyOf(one, column),
 ): boolean {
 	const [left = [], right = []] = [one, other].map((recorded) =>
 		(recorded.shape.verb === 'insert' ? keysOf(recorded) : columnKeysOf(recorded)).filter(
@@ -78,11 +89,12 @@ export function namesRows(recorded: RecordedStatement): boolean {
 	);
 }
 
-/** Beside a unique `id`, a column that only one of the statements names is a guard, such as the owner or a round. */
+/** Beside a primary key, a column that only one of the statements names is a guard, such as the owner or a round. */
 function selectSameId(one: RecordedStatement, other: RecordedStatement): boolean {
 	const hasId = (recorded: RecordedStatement): boolean =>
-		recorded.hasUniqueId &&
-		columnKeysOf(recorded).filter(({ column }) => column === 'id').length === 1;
+		columnKeysOf(recorded).filter(
+			({ column }) => column.toLowerCase() === recorded.shape.known[0]?.uniqueKey,
+		).length === 1;
 	return hasId(one) && hasId(other) && !concernOtherRows(one, other, () => true);
 }
 
@@ -107,9 +119,9 @@ function agreeInColumns(narrower: RecordedStatement, other: RecordedStatement): 
 
 /** The keys that all rows of a statement have in a known column. One that it changes, such as a version, names no row. */
 const columnKeysOf = memoized((recorded: RecordedStatement): readonly Binding[] => {
-	const { assigned, condition, tables } = recorded.shape;
+	const { assigned, condition, compared, tables } = recorded.shape;
 	const isPlainInsert = assigned.length === 0 && condition === '';
-	if (isPlainInsert || tables.length > 1 || mentions(condition, 'or')) return [];
+	if (isPlainInsert || tables.length > 1 || compared.has('or')) return [];
 	return keysOf(recorded).filter(
 		({ value, column }) =>
 			['number', 'string'].includes(typeof value) &&
@@ -119,33 +131,50 @@ const columnKeysOf = memoized((recorded: RecordedStatement): readonly Binding[] 
 });
 
 /** The parameters by which a statement selects rows. For a plain insert, all of them. */
-const keysOf = memoized(({ statement, shape }: RecordedStatement): readonly Binding[] => {
+const keysOf = memoized((recorded: RecordedStatement): readonly Binding[] => {
+	const { statement, shape } = recorded;
 	const bindings = bindingsOf(statement);
-	const [, conflict] = / on conflict ?\((.*?)\) do update/.exec(shape.text) ?? [];
-	if (conflict === undefined) return shape.condition === '' ? bindings : conditionKeysIn(bindings);
+	const { onConflict, conflictKey } = parsedSql(statement.strings);
+	if (onConflict !== 'update' || conflictKey.length === 0)
+		return shape.condition === '' ? bindings : conditionKeysIn(recorded, bindings);
+	const conflict = namesIn(conflictKey);
 	const keys = bindings.filter(
-		({ role, column }) => role === 'inserted' && mentions(conflict, column.toLowerCase()),
+		({ role, column }) => role === 'inserted' && conflict.includes(column.toLowerCase()),
 	);
 	if (keys.length > 0) return keys;
 	// An upsert that does not name its columns usually begins with its key.
 	return bindings
-		.filter((one) => identifiersOfBinding(one).length > 0)
-		.slice(0, conflict.split(',').length);
+		.filter((one) => identifiersOfBindings(recorded, [one]).length > 0)
+		.slice(0, itemsAt(conflictKey, 0).length);
 });
 
 const keyIdentifiersOf = memoized((recorded: RecordedStatement) =>
-	keysOf(recorded).flatMap(identifiersOfBinding),
+	identifiersOfBindings(recorded, keysOf(recorded)),
 );
 
 /** A query library passes even a constant state as a parameter. Beside a key, that says nothing about which row is meant. */
-function conditionKeysIn(bindings: readonly Binding[]): readonly Binding[] {
+function conditionKeysIn(
+	recorded: RecordedStatement,
+	bindings: readonly Binding[],
+): readonly Binding[] {
 	const selecting = bindings.filter(({ role }) => role === 'selecting');
-	const keys = selecting.filter(
-		({ column, excludedFrom, value }) => !(isStateColumn(excludedFrom ?? column) && isState(value)),
-	);
-	return keys.some((key) => identifiersOfBinding(key).length > 0) ? keys : selecting;
+	const keys = selecting.filter(({ column, excludedFrom, value }) => {
+		const name = excludedFrom ?? column;
+		return name === '' || isKeyOf(recorded, name) || !isState(value);
+	});
+	return identifiersOfBindings(recorded, keys).length > 0 ? keys : selecting;
 }
 
-function identifiersOfBinding({ value, column }: Binding): readonly string[] {
-	return identifiersIn(value, column);
+function identifiersOfBindings(
+	recorded: RecordedStatement,
+	bindings: readonly Binding[],
+): readonly string[] {
+	const isKey = (column: string): boolean => isKeyOf(recorded, column);
+	return bindings.flatMap(({ value, column, place }) =>
+		identifiersAmong(
+			value,
+			isKey,
+			place === undefined ? column : recorded.shape.known[0]?.columns[place],
+		),
+	);
 }

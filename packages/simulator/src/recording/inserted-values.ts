@@ -1,10 +1,11 @@
+import type { Term } from 'flotilla/internal/sql';
+import { parsedSql } from '../database/parsed-sql.ts';
+import { constantOf } from './bindings.ts';
 import type { RecordedStatement } from './records.ts';
 
-/** A statement, with the columns of its table if they are known. */
-export type StatementWithColumns = Pick<RecordedStatement, 'statement' | 'columns'>;
-
-const ONE_ROW =
-	/^\s*insert\s[^(]*?(?:\(([^()]*)\))?\s*values\s*\(((?:[^()]|\([^()]*\))*)\)(?!\s*,)/i;
+/** A statement, whose shape may have the columns of its table. */
+export type StatementWithColumns = Pick<RecordedStatement, 'statement'> &
+	Partial<Pick<RecordedStatement, 'shape'>>;
 
 /**
  * Returns the values that an insert of one row may give to a column: one if the order of its columns is known, and otherwise all.
@@ -12,27 +13,18 @@ const ONE_ROW =
  *
  * @param column In lower case.
  */
-export function insertedValues(
-	{ statement, columns }: StatementWithColumns,
-	column: string,
-): readonly unknown[] {
-	const text = statement.strings.reduce((all, part, index) => `${all}$${index}${part}`);
-	return insertedTerms(text, column, columns).map((term) => {
-		const [, place, string, number] = /^(?:\$(\d+)|'([^']*)'|(-?[\d.]+))$/.exec(term.trim()) ?? [];
-		if (place !== undefined) return statement.values[Number(place) - 1];
-		return number === undefined ? string : Number(number);
-	});
+export function insertedValues(write: StatementWithColumns, column: string): readonly unknown[] {
+	return insertedTerms(write, column).map((term) => constantOf(term, write.statement.values));
 }
 
-/** Like `insertedValues`, but returns pieces of the text of an insert. An unknown one is empty. */
+/** Like `insertedValues`, but returns terms. An unknown one is empty. */
 export function insertedTerms(
-	text: string,
+	{ statement, shape }: StatementWithColumns,
 	column: string,
-	columns?: readonly string[],
-): readonly string[] {
-	const [, names, row] = ONE_ROW.exec(text) ?? [];
-	const terms = row?.match(/(?:'[^']*'|\([^()]*\)|[^,])+/g) ?? [''];
-	const ofTable = columns?.length === terms.length ? columns : undefined;
-	const order = names?.toLowerCase().replaceAll(/["\s]/g, '').split(',') ?? ofTable;
-	return order === undefined ? terms : [terms[order.indexOf(column)] ?? ''];
+): readonly Term[] {
+	const { columns, rows } = parsedSql(statement.strings);
+	const [row] = rows;
+	if (row === undefined || rows.length > 1) return [[]];
+	const order = columns?.map((name) => name.toLowerCase()) ?? shape?.known[0]?.columns;
+	return order === undefined ? row : [row[order.indexOf(column)] ?? []];
 }

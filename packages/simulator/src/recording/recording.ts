@@ -19,7 +19,6 @@ import {
 } from './records.ts';
 import { addAction, addTransaction, SideRuns } from './side-runs.ts';
 import type { Sources } from './sources.ts';
-import { shapeOf } from './sql-shape.ts';
 import { StepResults } from './step-results.ts';
 import { TableTraits } from './table-traits.ts';
 
@@ -271,7 +270,7 @@ export class Recording {
 		statement: SqlStatement,
 		issue: () => Promise<SqlResult>,
 	): Promise<SqlResult> {
-		const shape = this.traits.withoutViews(transaction.service, shapeOf(statement.strings));
+		const shape = this.traits.shapeOf(transaction, statement);
 		const hasTablesOfApp = !shape.isPlatform && shape.tables.length > 0;
 		const sideRun = hasTablesOfApp ? this.scope.sideRun : undefined;
 		const isForChecks =
@@ -282,13 +281,10 @@ export class Recording {
 		const site = isOfPlatform ? undefined : captureStatementSite(transaction);
 		const [atMs, order] = [this.#kernel.nowMs, this.#order++];
 		const { randomNumbers, randomDraws } = this.#kernel;
-		const table = `${transaction.service} ${shape.tables[0]}`;
 		const recorded: RecordedStatement = {
 			statement: shape.isPlatform ? statement : commonStatement(statement),
 			original: statement,
 			shape,
-			hasUniqueId: this.traits.has(table, 'unique id'),
-			columns: shape.isPlatform ? undefined : this.traits.columnsOf(table),
 			transaction,
 			share: shape.isPlatform ? undefined : this.scope.share,
 			site,

@@ -167,10 +167,6 @@ export interface RecordedStatement {
 	/** As the engine got it. */
 	readonly original: SqlStatement;
 	readonly shape: SqlShape;
-	/** Whether `id` alone is the primary key of its first table. */
-	readonly hasUniqueId: boolean;
-	/** Those of its first table, in their order, if the migrations show them. */
-	readonly columns?: readonly string[] | undefined;
 	readonly transaction: RecordedTransaction;
 	/** In a projection, the part of `transaction` that applies one event. */
 	readonly share?: RecordedTransaction | undefined;

@@ -2,6 +2,17 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { idempotencyKeyOf, targetOf } from './request-traits.ts';
 
+test('a request for an access token counts as no POST, whatever its URL', () => {
+	const request = new Request('https://bank.example/anmeldung', { method: 'POST' });
+	for (const body of [
+		'grant_type=password',
+		'a=1&grant_type=password',
+		'{"grant_type": "password"}',
+	])
+		assert.equal(targetOf(request, body), 'OAuth https://bank.example/anmeldung');
+	assert.equal(targetOf(request, 'old_grant_type=1'), 'POST https://bank.example/anmeldung');
+});
+
 test('an idempotency key is found in the headers and the bodies of common providers', () => {
 	for (const name of ['Idempotency-Key', 'X-Idempotency-Key', 'PayPal-Request-Id'])
 		assert.equal(idempotencyKeyOf(new Headers({ [name]: 'k1' })), 'k1', name);

@@ -10,8 +10,12 @@ export function idempotencyKeyOf(headers: Headers, body = ''): string | undefine
 	return KEY_FIELD.exec(body)?.[1];
 }
 
-/** Returns the `target` of the action of a request. A GraphQL query changes nothing, so it does not count as a POST. */
+/** The parameter by which a client asks for an access token, in a form or in JSON. See RFC 6749, section 4. */
+const GRANT = /(?:^|&)grant_type=|"grant_type"\s*:/;
+
+/** Returns the `target` of the action of a request. A GraphQL query and the request for a token change nothing, so they count as no POST. */
 export function targetOf({ method, url }: Request, body = ''): string {
+	if (method === 'POST' && GRANT.test(body)) return `OAuth ${url}`;
 	return `${method === 'POST' && isGraphqlQuery(body) ? 'GraphQL' : method} ${url}`;
 }
 

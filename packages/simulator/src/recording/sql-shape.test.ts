@@ -30,10 +30,30 @@ const cases: readonly (readonly [string, Partial<SqlShape>])[] = [
 		'update "Überweisungen" set n = (select 1 from größen)',
 		{ tables: ['überweisungen', 'größen'] },
 	],
+	[
+		"update konten set stand = (select sum(betrag) from posten where konto = $1), zustand = 'zu' where id = $1",
+		{ tables: ['konten', 'posten'], assigned: ['stand', 'zustand'], condition: ' where id = ?' },
+	],
+	['update t set größe = größe + 1', { assigned: ['größe'], incremented: ['größe'] }],
+	['update t set (a, b) = ($1, b - $2)', { assigned: ['a', 'b'], incremented: ['b'] }],
+	['select extract(year from created_at) from t', { tables: ['t'] }],
+	[
+		'update t set a = b is distinct from c, d = 1 from u where u.id = t.id',
+		{ assigned: ['a', 'd'], tables: ['t', 'u'] },
+	],
+	[
+		'with gone as (delete from a returning id) select count(*) from gone',
+		{ verb: 'delete', tables: ['a'] },
+	],
+	['UPDATE `main`.`T` SET `n` = (`main`.`T`.`n` + ?)', { target: 't', incremented: ['n'] }],
 	['delete from my_flotilla_boats', { isPlatform: false }],
 	['delete from flotilla_jobs', { isPlatform: true }],
 ];
 
 for (const [text, expected] of cases) {
-	test(text, () => assert.partialDeepStrictEqual(shapeOf([text]), expected));
+	test(text, () => {
+		const shape = shapeOf([text]);
+		const keys = Object.keys(expected) as (keyof SqlShape)[];
+		assert.deepEqual(Object.fromEntries(keys.map((key) => [key, shape[key]])), expected);
+	});
 }

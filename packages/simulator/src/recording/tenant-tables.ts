@@ -1,10 +1,10 @@
 import type { SqlRow } from 'flotilla/engine';
+import { namesIn, parsedSql } from '../database/parsed-sql.ts';
 import { memoized } from '../kernel/collections.ts';
 import { bindingsOf } from './bindings.ts';
-import { isKeyColumn } from './identifiers.ts';
+import { isKeyOf } from './identifiers.ts';
 import type { Recording } from './recording.ts';
 import type { RecordedStatement } from './records.ts';
-import { mentions } from './sql-shape.ts';
 import { fieldKeyOf } from './used-columns.ts';
 
 interface Cell {
@@ -37,7 +37,8 @@ export function tenantTablesOf({ transactions, traits }: Recording): TenantTable
 	}
 	return [...uses].flatMap(([key, { name, statements }]) => {
 		const table = new TenantTable(name, statements);
-		const storesTenant = traits.has(key, 'default tenant') || table.inserts.every(namesTenant);
+		const storesTenant =
+			traits.declarationOf(key)?.hasDefaultOfSession || table.inserts.every(namesTenant);
 		return table.inserts.length > 0 && storesTenant ? table : [];
 	});
 }
@@ -103,9 +104,9 @@ export class TenantTable {
 		const keys = [...conditionOf(recorded, this.name), ...returned].filter(({ column, value }) => {
 			const name = fieldKeyOf(column);
 			if (column === '' || this.#assigned.has(name) || value === tenantOf(recorded)) return false;
-			if (typeof value === 'number') return isKeyColumn(column) && this.#inserted.has(name);
+			if (typeof value === 'number') return isKeyOf(recorded, column) && this.#inserted.has(name);
 			const mayBeInserted =
-				this.#inserted.has(name) || (this.#inserted.has('') && isKeyColumn(column));
+				this.#inserted.has(name) || (this.#inserted.has('') && isKeyOf(recorded, column));
 			return typeof value === 'string' && mayBeInserted;
 		});
 		return [...Map.groupBy(keys, ({ column }) => fieldKeyOf(column)).values()];
@@ -118,18 +119,14 @@ function countOf(lists: readonly (readonly unknown[])[]): number {
 
 /** The parameters that all rows of a statement have in a table. With a subquery, they may be those of other rows. */
 function conditionOf({ statement, shape }: RecordedStatement, table: string): readonly Cell[] {
-	if (['or', 'select'].some((word) => mentions(shape.condition, word))) return [];
-	const isOfTable = (before = ''): boolean => {
-		const [, prefix] = /(\w+)\.\w+\s*=\s*$/.exec(before.replaceAll('"', '').toLowerCase()) ?? [];
-		if (prefix === undefined) return false;
-		return (
-			prefix === table ||
-			new RegExp(`\\b${RegExp.escape(table)} (?:as )?${prefix}\\b`).test(shape.text)
-		);
-	};
+	if (shape.compared.has('or') || shape.compared.has('select')) return [];
+	const names = namesIn(parsedSql(statement.strings).tokens).filter((name) => name !== 'as');
+	// An alias follows the name of its table.
+	const isOfTable = (qualifier: string | undefined): boolean =>
+		qualifier === table || names.some((name, at) => name === qualifier && names[at - 1] === table);
 	return bindingsOf(statement).filter(
-		({ role }, index) =>
-			role === 'selecting' && (shape.tables.length === 1 || isOfTable(statement.strings[index])),
+		({ role, qualifier }) =>
+			role === 'selecting' && (shape.tables.length === 1 || isOfTable(qualifier?.toLowerCase())),
 	);
 }
 

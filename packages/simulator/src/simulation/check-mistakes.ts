@@ -1,10 +1,17 @@
 import type { Service } from 'flotilla';
 import type { Dialect, SqlRow, SqlStatement } from 'flotilla/engine';
+import {
+	afterPhrase,
+	beginsWith,
+	codeOf,
+	hasPhrase,
+	indexOnLevel,
+	itemsAt,
+} from 'flotilla/internal/sql';
 import type { Projection } from 'flotilla/projections';
-import { NO_CODE } from '../database/logged-connection.ts';
+import { memoizedBySql, type ParsedSql, parsedSql } from '../database/parsed-sql.ts';
 import { messageOf } from '../kernel/assertions.ts';
 import { type CallSite, captureCallSite } from '../recording/call-site.ts';
-import { shapeOf } from '../recording/sql-shape.ts';
 import type { CheckRead } from '../story/evidence.ts';
 
 /** The reason why a check says nothing about the app, whatever its data. */
@@ -19,12 +26,10 @@ export interface CheckMistake {
 const INVALID_SQL =
 	/no such (?:table|column|function)|does not exist|syntax error|incomplete input|only one statement|multiple commands|unrecognized token|unterminated quoted|ambiguous|misuse of|wrong number of arguments|missing FROM-clause|GROUP BY clause|not allowed in|bind message supplies|read-?only (?:database|transaction)/;
 const MISSING_TABLE = /(?:no such table: |relation ")(?:\w+\.)?(\w+)/;
-/** With several arguments, `min` and `max` of SQLite are no aggregates. */
-const AGGREGATE = /^select (count|sum|avg|(?:min|max)(?= ?\([^,()]*\))) ?\(/;
-const PLAIN_EXISTS = /^select ((?:not )?exists) ?(?: as \w+)?;?$/;
-const INNERMOST_PARENTHESES = /\([^()]*\)/g;
-const SQLITE_PARAMETER = /\?|(?<![\w:])[:@$]\w+/;
-const MAY_HAVE_NO_ROW = /\b(?:group by|having|over|except|intersect|offset)\b/;
+
+const firstParameterOf = memoizedBySql(
+	(text) => codeOf(text, 'sqlite').find(({ kind }) => kind === 'parameter')?.value,
+);
 
 /** By error. The errors stay as they are, because a scenario may catch them. */
 const mistakes = new WeakMap<object, CheckMistake>();
@@ -39,9 +44,9 @@ export function requireTemplate(template: unknown): void {
 
 /** @throws {TypeError} The query is empty, or SQLite would silently bind `null` to one of its parameters. */
 export function requireComplete({ strings }: SqlStatement, dialect: Dialect): void {
-	const code = strings.join(' 0 ').replaceAll(NO_CODE, ' ');
-	if (code.trim() === '') reject('The query is empty.', 'Select the offending rows.');
-	const [parameter] = (dialect === 'sqlite' && SQLITE_PARAMETER.exec(code)) || [];
+	if (parsedSql(strings).tokens.length === 0)
+		reject('The query is empty.', 'Select the offending rows.');
+	const parameter = dialect === 'sqlite' ? firstParameterOf(strings.join(' 0 ')) : undefined;
 	if (parameter === undefined) return;
 	const remedy = 'Write the value into the query, or into the placeholder of a template of `rows`.';
 	reject(`The parameter ${parameter} has no value.`, remedy);
@@ -112,11 +117,8 @@ export function mistakeBehind(error: unknown): CheckMistake | undefined {
 export function mistakeIn(result: unknown, reads: readonly CheckRead[]): CheckMistake | undefined {
 	const read = reads.find(({ rows }) => rows === result);
 	if (read?.rows.length !== 1) return undefined;
-	const { text } = shapeOf(read.statement.strings);
-	const [, aggregate] =
-		(MAY_HAVE_NO_ROW.test(text) ? null : AGGREGATE.exec(text)) ??
-		PLAIN_EXISTS.exec(withoutParentheses(text)) ??
-		[];
+	const query = parsedSql(read.statement.strings);
+	const aggregate = aggregateOf(query) ?? plainExistsOf(query);
 	if (aggregate === undefined) return undefined;
 	return {
 		problem: `\`select ${aggregate}(…)\` always returns a row, and each row counts as a violation.`,
@@ -124,7 +126,20 @@ export function mistakeIn(result: unknown, reads: readonly CheckRead[]): CheckMi
 	};
 }
 
-function withoutParentheses(text: string): string {
-	const outer = text.replaceAll(INNERMOST_PARENTHESES, '');
-	return outer === text ? text : withoutParentheses(outer);
+function aggregateOf({ plain, results: [first = []] }: ParsedSql): string | undefined {
+	const mayHaveNoRow = hasPhrase(plain, 'group|having|over|except|intersect|offset');
+	if (!beginsWith(plain, 'select') || mayHaveNoRow) return undefined;
+	// With several arguments, `min` and `max` of SQLite are no aggregates.
+	const isAggregate = beginsWith(first, 'count|sum|avg|min|max (') && itemsAt(first, 2).length <= 1;
+	return isAggregate ? first[0]?.value : undefined;
+}
+
+/** Recognises a query that consists of `select exists (…)`. */
+function plainExistsOf({ plain }: ParsedSql): string | undefined {
+	const content = afterPhrase(plain, 0, 'select not? exists (');
+	if (content === -1) return undefined;
+	const rest = plain.slice(indexOnLevel(plain, content, ')') + 1);
+	const end = afterPhrase(rest, Math.max(0, afterPhrase(rest, 0, 'as _')), ';?');
+	if (end !== rest.length) return undefined;
+	return beginsWith(plain, 'select not') ? 'not exists' : 'exists';
 }

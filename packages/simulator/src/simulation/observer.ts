@@ -96,7 +96,6 @@ export class Observer {
 
 	#startRecording(): void {
 		this.recording.start(this.#lostUpdates);
-		for (const service of this.#parts.app.services) this.recording.traits.add(service);
 	}
 
 	/** Switches on the built-in checks. */

@@ -74,6 +74,10 @@ export class SimulatedHardware {
 
 	constructor(options: SimulatedHardwareOptions) {
 		this.#options = options;
+		options.recording.traits.askDatabase = ({ service, machine }, statement) =>
+			this.#servers.has(service)
+				? this.#servers.get(service)?.usesOf(statement)
+				: this.#storages.get(machine)?.usesOf(service, statement.strings.join('?'));
 	}
 
 	/** How often the processes have reached each state of the platform. */

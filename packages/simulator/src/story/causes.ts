@@ -1,12 +1,11 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Suspicion } from '../checks/suspicion.ts';
 import { assignedValue } from '../recording/assignments.ts';
+import { bindingsOf } from '../recording/bindings.ts';
 import type { CallSite } from '../recording/call-site.ts';
 import {
 	concernSameRows,
-	identifiersIn,
 	identifiersOf,
-	isKeyColumn,
 	namesRows,
 	parametersOf,
 	readBefore,
@@ -21,6 +20,7 @@ import {
 } from '../recording/records.ts';
 import { shapeOf } from '../recording/sql-shape.ts';
 import { isState } from '../recording/values.ts';
+import { identifiersIn, isKeyColumn } from '../recording/word-lists.ts';
 import { duplicateOf } from './duplicates.ts';
 import type { CheckRead } from './evidence.ts';
 import { type Stalled, stalledWork } from './stalled.ts';
@@ -197,7 +197,12 @@ function subjectOf(clues: Clues, history: History): Subject {
 	const candidates = [
 		...message.split('\n').map((line) => history.identifiersNamedIn(line)),
 		blamed,
-		[...queries.flatMap(parametersOf), ...few.flatMap(({ rows }) => identifiersIn(rows))],
+		[
+			...queries.flatMap(({ statement }) =>
+				bindingsOf(statement).flatMap(({ value, column }) => identifiersIn(value, column)),
+			),
+			...few.flatMap(({ rows }) => identifiersIn(rows)),
+		],
 		own.flatMap(identifiersOf),
 	];
 	const ownCount = history.countOfOwnIdIn(message);

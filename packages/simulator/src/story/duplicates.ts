@@ -1,4 +1,6 @@
 import type { SqlRow } from 'flotilla/engine';
+import type { Term } from 'flotilla/internal/sql';
+import { parsedSql } from '../database/parsed-sql.ts';
 import { assignedValue } from '../recording/assignments.ts';
 import { insertedValues } from '../recording/inserted-values.ts';
 import { type RecordedStatement, tableOf } from '../recording/records.ts';
@@ -18,9 +20,9 @@ export function duplicateOf(
 	{ statement, rows }: CheckRead,
 	writes: readonly RecordedStatement[],
 ): RecordedStatement | undefined {
-	const { text, tables } = shapeOf(statement.strings);
-	const [, grouping] = / group by (.*?)(?: having | order by |$)/.exec(text) ?? [];
-	if (grouping === undefined || !tables.includes(write.shape.target as string)) return undefined;
+	const { tables } = shapeOf(statement.strings);
+	const { grouping } = parsedSql(statement.strings);
+	if (grouping.length === 0 || !tables.includes(write.shape.target as string)) return undefined;
 	const key = rows.map((row) => keyOf(row, grouping)).find((cells) => sets(write, cells));
 	if (!key?.some(([, value]) => typeof value === 'number')) return undefined;
 	return writes
@@ -31,12 +33,12 @@ export function duplicateOf(
 }
 
 /** `group by` takes the names of columns, or their positions. */
-function keyOf(row: SqlRow, grouping: string): readonly Cell[] {
-	const terms = grouping.split(/\W+/);
+function keyOf(row: SqlRow, grouping: readonly Term[]): readonly Cell[] {
+	const terms = grouping.flat().map(({ value }) => value.toLowerCase());
 	return Object.entries(row)
 		.map(([name, value]): Cell => [name.toLowerCase(), value])
 		.filter(([column], index) => terms.includes(column) || terms.includes(`${index + 1}`))
-		.filter(([column]) => /^\w+$/.test(column));
+		.filter(([column]) => !column.includes('('));
 }
 
 function sets(write: RecordedStatement, key: readonly Cell[]): boolean {

@@ -22,7 +22,7 @@ import {
 } from '../recording/records.ts';
 import { replaysOf } from '../recording/sagas.ts';
 import type { SourceLocation, Sources } from '../recording/sources.ts';
-import { isTimeOfChange } from '../recording/sql-shape.ts';
+import { isTimeOfChange } from '../recording/word-lists.ts';
 import { callerText } from './caller-text.ts';
 import type { Causes } from './causes.ts';
 import { abridged, withColumnsFirst } from './library-sql.ts';

@@ -1,4 +1,4 @@
-import { isCalledOff } from '../recording/values.ts';
+import { isCalledOff } from '../recording/word-lists.ts';
 import { wordsOf } from './names.ts';
 
 /** The basis of the values of one guessed response. */

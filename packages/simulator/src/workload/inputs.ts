@@ -1,5 +1,5 @@
 import { type Operation, resolveReference } from 'flotilla/internal';
-import { isStateColumn } from '../recording/values.ts';
+import { isStateColumn } from '../recording/word-lists.ts';
 import type { AliasNames } from './aliases.ts';
 import type { Choices, Weighted } from './choices.ts';
 import type { Entity, Scalar } from './entity.ts';

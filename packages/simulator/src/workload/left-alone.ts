@@ -1,5 +1,4 @@
 import { bindingsOf } from '../recording/bindings.ts';
-import { isKeyColumn } from '../recording/identifiers.ts';
 import { movedDeadlines, setsTime } from '../recording/moved-deadlines.ts';
 import type { Recording } from '../recording/recording.ts';
 import {
@@ -8,6 +7,7 @@ import {
 	writesOf,
 } from '../recording/records.ts';
 import { scalarsIn } from '../recording/values.ts';
+import { isKeyColumn } from '../recording/word-lists.ts';
 import type { Choices } from './choices.ts';
 
 /** Such a row may hold something scarce, which the other calls then lack. */

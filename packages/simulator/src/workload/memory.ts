@@ -1,7 +1,7 @@
 import type { Operation } from 'flotilla/internal';
 import { missingScope } from 'flotilla/internal';
 import { textOf } from '../recording/recording.ts';
-import { isCancelled } from '../recording/values.ts';
+import { isCancelled } from '../recording/word-lists.ts';
 import type { Exchange } from '../scenario/call-monitor.ts';
 import { type AliasNames, withAliases } from './aliases.ts';
 import { asObject, type Entity, isScalar, type Scalar } from './entity.ts';

@@ -1,4 +1,4 @@
-import { isDenial } from '../recording/values.ts';
+import { isDenial } from '../recording/word-lists.ts';
 import type { Choices } from './choices.ts';
 import type { Roles } from './sources.ts';
 

@@ -1,7 +1,7 @@
 import { messageOf } from '../kernel/assertions.ts';
 import type { RecordedStatement, RecordedTransaction } from '../recording/records.ts';
 import { errorOf } from '../recording/records.ts';
-import { isDenial } from '../recording/values.ts';
+import { isDenial } from '../recording/word-lists.ts';
 import type { Exchange } from '../scenario/call-monitor.ts';
 import type { WorkloadOptions } from '../scenario/workload-options.ts';
 import type { Aliases } from './aliases.ts';

@@ -1,12 +1,12 @@
 import { type Sql, sql } from 'flotilla';
 import { adminClient, ProjectionsAdmin } from 'flotilla/admin';
 import type { SqlRow } from 'flotilla/engine';
+import { beginsWith, codeOf, itemsAt, nameOf } from 'flotilla/internal/sql';
 import type { Projection } from 'flotilla/projections';
 import type { ReadRows } from '../kernel/assertions.ts';
-import { identifiersIn } from '../recording/identifiers.ts';
 import { textOf } from '../recording/recording.ts';
 import type { RecordedStatement } from '../recording/records.ts';
-import { columnNamesOf } from '../recording/table-traits.ts';
+import { identifiersIn } from '../recording/word-lists.ts';
 import type { WorkloadWorld } from './workload-world.ts';
 
 /** How much later the rebuild happens, so that a handler that reads the clock gets another day. */
@@ -92,8 +92,10 @@ function rowsOf(rows: ReadRows, table: Sql, definitions = ''): readonly SqlRow[]
 	try {
 		return rows`select * from ${table}`;
 	} catch (error) {
-		const columns = columnNamesOf(definitions);
-		if (columns === undefined) throw error;
+		const columns = itemsAt(codeOf(definitions, 'postgres'), 0)
+			.filter((item) => !beginsWith(item, 'constraint|primary|foreign|unique|check'))
+			.map(([name]) => nameOf(name));
+		if (columns.length === 0) throw error;
 		const texts = columns.map((column) => `cast("${column}" as text) as "${column}"`);
 		const strings = [`select ${texts.join(', ')} from `, ''];
 		return rows(Object.assign(strings, { raw: strings }), table);

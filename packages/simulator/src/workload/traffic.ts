@@ -1,4 +1,4 @@
-import { isDenial } from '../recording/values.ts';
+import { isDenial } from '../recording/word-lists.ts';
 import type { World } from '../scenario/scenario.ts';
 import { type Callers, type Outcome, runKeyOf } from './callers.ts';
 import type { Choices } from './choices.ts';

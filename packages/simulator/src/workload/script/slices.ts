@@ -1,10 +1,5 @@
 import { memoized } from '../../kernel/collections.ts';
-import {
-	concernSameRows,
-	identifiersIn,
-	identifiersOf,
-	parametersOf,
-} from '../../recording/identifiers.ts';
+import { concernSameRows, identifiersOf, parametersOf } from '../../recording/identifiers.ts';
 import type { Recording } from '../../recording/recording.ts';
 import {
 	CANCELS,
@@ -15,8 +10,8 @@ import {
 	tableOf,
 	writesOf,
 } from '../../recording/records.ts';
-import { mentions } from '../../recording/sql-shape.ts';
 import { tenantOf } from '../../recording/tenant-tables.ts';
+import { identifiersIn } from '../../recording/word-lists.ts';
 import type { CallLog } from './call-log.ts';
 import type { ScriptedCall } from './script.ts';
 
@@ -129,7 +124,7 @@ export class Slices {
 
 /** As when one call approves an entry by its id, and another one bills the approved entries of a project. */
 function changesConditionOf({ shape }: RecordedStatement, write: RecordedStatement): boolean {
-	return write.shape.assigned.some((column) => mentions(shape.condition, column));
+	return write.shape.assigned.some((column) => shape.compared.has(column));
 }
 
 /** A join has the parameters of several tables, so any one of them counts. Most rows have the tenant, so it counts only alone. */

@@ -6,6 +6,7 @@ import { sample } from './testing-sample.ts';
 const DIRECTORIES = [
 	'packages/flotilla',
 	'packages/simulator',
+	'packages/conformance',
 	'packages/gateway',
 	'packages/mesh',
 	'packages/engines/postgres',
@@ -32,8 +33,11 @@ test('a package depends on what is below it, and not on its neighbours', () => {
 	assert.equal(check('packages/flotilla', 'packages/gateway', 'devDependencies').length, 1);
 });
 
-test('the simulator is for development, and for the commands that run it', () => {
-	assert.deepEqual(check('packages/mesh', 'packages/simulator', 'devDependencies'), []);
+test('the simulator and the suites are for development, and for the commands that run them', () => {
+	assert.deepEqual(check('packages/mesh', 'packages/conformance', 'devDependencies'), []);
+	assert.deepEqual(check('packages/mesh', 'packages/conformance'), [
+		'depends on packages/conformance at run time',
+	]);
 	assert.deepEqual(check('packages/cli', 'packages/simulator'), []);
 	assert.deepEqual(check('packages/mesh', 'packages/simulator'), [
 		'depends on packages/simulator at run time',

@@ -1,12 +1,14 @@
 import { SourceMap } from 'node:module';
 import { type Compiled, compile } from '@flotilla/loader';
+import { runOutside } from '../kernel/kernel.ts';
 
 /**
  * Returns the lines of a module, from 1, at which a piece of its JavaScript begins. That lacks the types of the source, and
  * with an enum or a parameter property also its layout.
  */
 export function linesWith(piece: string, url: string, source: string): readonly number[] {
-	const { code, map } = compiledOf(url, source);
+	// The loader reads its cache from files, which a simulated process must not do.
+	const { code, map } = runOutside(() => compiledOf(url, source));
 	const sourceMap = map === undefined ? undefined : new SourceMap(JSON.parse(map));
 	const lines: number[] = [];
 	for (let index = code.indexOf(piece); index >= 0; index = code.indexOf(piece, index + 1)) {

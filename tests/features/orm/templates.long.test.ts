@@ -55,7 +55,10 @@ test('the service on Prisma has no type errors', { skip: noPeers }, async () => 
 	// The other files are those of every project, and would bring the sources of the simulator and the server.
 	const config = {
 		extends: './tsconfig.json',
-		compilerOptions: { customConditions: ['flotilla-src'], lib: ['ES2025', 'ESNext.Disposable'] },
+		compilerOptions: {
+			customConditions: ['flotilla-src'],
+			lib: ['ES2025', 'ESNext.Collection', 'ESNext.Disposable'],
+		},
 		include: ['src/app.ts'],
 	};
 	writeFileSync(new URL('service.json', prisma), JSON.stringify(config));

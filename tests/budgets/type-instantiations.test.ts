@@ -8,14 +8,14 @@ import { appOf } from './generated-app.ts';
 const root = join(import.meta.dirname, '..', '..');
 const operationsPerService = 5;
 
-test('an operation costs the compiler at most 900 type instantiations', () => {
+test('an operation costs the compiler at most 670 type instantiations', () => {
 	// The difference between two sizes excludes the cost of the libraries.
 	const small = instantiationsOf(20);
 	const large = instantiationsOf(120);
 	const perOperation = (large - small) / ((120 - 20) * operationsPerService);
 	console.log(`type instantiations per operation: ${Math.round(perOperation)}`);
 	assert.ok(perOperation > 50, 'the measurement does not see the operations');
-	assert.ok(perOperation <= 900, `${perOperation} instantiations per operation`);
+	assert.ok(perOperation <= 670, `${perOperation} instantiations per operation`);
 });
 
 /** Counts the type instantiations for an app with this many services, each calling the next. */
@@ -41,9 +41,9 @@ function instantiationsOf(services: number): number {
 			}),
 		);
 		const tsc = join(root, 'node_modules', '.bin', 'tsc');
-		const output = execFileSync(tsc, ['-p', directory, '--extendedDiagnostics'], {
-			encoding: 'utf8',
-		});
+		// Several checkers repeat each other's work, by an amount that depends on how the files are divided among them.
+		const options = ['-p', directory, '--extendedDiagnostics', '--checkers', '1'];
+		const output = execFileSync(tsc, options, { encoding: 'utf8' });
 		const count = /Instantiations:\s+(\d+)/.exec(output)?.[1];
 		assert.ok(count, `the compiler printed no count:\n${output}`);
 		return Number(count);

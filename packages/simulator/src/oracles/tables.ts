@@ -1,5 +1,6 @@
 import type { SqlRow } from 'flotilla/engine';
 import { textOf } from '../recording/recording.ts';
+import { withoutVersion } from '../workload/script/script.ts';
 import type { ReferenceMachine } from './reference-machine.ts';
 
 /** The rows of the app, by `SERVICE.TABLE` and by their primary key. Equal tables are often the same object. */
@@ -99,7 +100,10 @@ export class Tables {
 		return {
 			rows: new Map(tables.map((table) => [`${service}.${table.name}`, new Map(rowsOf(table))])),
 			timers: timed
-				.map((row) => ({ command: withoutVersion(row.operation), dueMs: Number(row.due_ms) }))
+				.map((row) => ({
+					command: withoutVersion(String(row.operation)),
+					dueMs: Number(row.due_ms),
+				}))
 				.filter(({ dueMs }) => dueMs < NEVER_MS),
 			hasOpenWork: timed.length < pieces.length,
 		};
@@ -122,10 +126,6 @@ export class Tables {
 			work: names.flatMap((name) => (Object.hasOwn(WORK, name) ? (WORK[name] as string) : [])),
 		};
 	}
-}
-
-function withoutVersion(address: unknown): string {
-	return String(address).replace(/@\d+/, '');
 }
 
 export function changesBetween(earlier: Rows, later: Rows): readonly RowChange[] {

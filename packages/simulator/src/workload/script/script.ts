@@ -125,7 +125,11 @@ function isPreemptionPoint(point: Partial<PreemptionPoint> | null): boolean {
 
 /** Saved calls outlive the version of their contract. */
 export function isSameHandler(saved: string, current: string): boolean {
-	return saved.replace(/@\d+/, '') === current.replace(/@\d+/, '');
+	return withoutVersion(saved) === withoutVersion(current);
+}
+
+export function withoutVersion(address: string): string {
+	return address.replace(/@\d+/, '');
 }
 
 /** Whether a value survives as JSON. The examples of a scenario may have dates or bytes. */

@@ -62,7 +62,7 @@ export class Search {
 		const ranks = new Map(
 			entries.map((entry, index) => [
 				entry,
-				Number(isLast(entry, entries[index + 1])) + choices.below(1),
+				Number(isLastAccepted(entry, entries[index + 1])) + choices.below(1),
 			]),
 		);
 		const ranked = effective.toSorted(
@@ -234,7 +234,7 @@ function kindOf(request: ReferenceRequest, { steps, replies }: Execution): strin
 	return [nameOfRequest(request), replies[0]?.status, ...new Set(names)].join();
 }
 
-function isLast({ request }: Entry, next: Entry | undefined): boolean {
+function isLastAccepted({ request }: Entry, next: Entry | undefined): boolean {
 	return (
 		next?.execution.replies[0]?.status === 'is rejected' &&
 		nameOfRequest(next.request) === nameOfRequest(request)

@@ -10,7 +10,7 @@ const mustNotRun = "throw new Error('The wrong module was loaded.');";
 
 const jsxConfig = (compilerOptions: object): string => JSON.stringify({ compilerOptions });
 const JSX_RUNTIME = `export const Fragment = '';
-	export const jsx = (tag: any, props: any): string =>
+	export const jsx = (tag: string | Function, props: { children?: unknown }): string =>
 		typeof tag === 'function' ? tag(props) : ['<', tag, '>', props.children, '</', tag, '>'].flat().join('');
 	export { jsx as jsxs };`;
 
@@ -56,7 +56,8 @@ export const styles: Readonly<Record<string, Style>> = {
 	},
 	'jsx-development': {
 		'tsconfig.json': jsxConfig({ jsx: 'react-jsxdev', paths: { 'react/*': ['./*'] } }),
-		'jsx-dev-runtime.ts': 'export const jsxDEV = (...args: any[]) => args[4].lineNumber;',
+		'jsx-dev-runtime.ts':
+			'export const jsxDEV = (...args: { lineNumber: number }[]) => args[4].lineNumber;',
 		'index.ts': from('./a'),
 		'a.tsx': check('<b /> === 2'),
 	},

@@ -7,5 +7,5 @@ export { decodeSource } from './files.ts';
 export { aliasesOf, findFile, sourceOf } from './find-file.ts';
 export { installLoader, toJavaScript } from './hooks.ts';
 export { importEntry, unlessStalled } from './import-entry.ts';
-export { consultedPaths, isSource } from './sources.ts';
+export { consultedPaths, isSource, isTypeScript } from './sources.ts';
 export { nodesOf } from './syntax-tree.ts';

@@ -7,6 +7,7 @@ import {
 	decodeSource,
 	explainLoadFailure,
 	findFile,
+	isTypeScript,
 	sourceOf,
 } from '@flotilla/loader';
 import type { Plugin } from 'rolldown';
@@ -35,7 +36,8 @@ export function typescriptPlugin(): Plugin {
 				);
 			}
 			const found = id && id !== named?.id ? await this.resolve(id, importer, { kind }) : named;
-			if (found === null || !isOfUser(found.id) || !/\.(?:m?ts|tsx)$/.test(found.id)) return found;
+			if (found === null || !isOfUser(found.id) || !isTypeScript(pathToFileURL(found.id).href))
+				return found;
 			const module = modules.get(found.id) ?? compiled(found.id);
 			modules.set(found.id, module);
 			// The bundler imports CommonJS by Node's rules only into packages of ES modules.

@@ -1,4 +1,5 @@
 import { findSourceMap } from 'node:module';
+import { isTypeScript } from '@flotilla/loader';
 import { rememberFullStack } from '../kernel/full-stack.ts';
 import { readTag } from '../kernel/tagged-url.ts';
 import type { Patches } from './patch.ts';
@@ -75,7 +76,7 @@ function textOf(frame: Frame, nameOf: (url: string) => string): string {
 	const file = frame.getFileName() ?? EVAL_ORIGIN.exec(frame.getEvalOrigin() ?? '')?.[1] ?? '';
 	const url = readTag(file)?.url ?? file;
 	const text = String(frame).replace(file, () => nameOf(url));
-	if (frame.isEval() || !/^file:.*\.(?:m?ts|tsx)$/.test(url)) return text;
+	if (frame.isEval() || !isTypeScript(url)) return text;
 	const [line, column] = [frame.getLineNumber() ?? 0, frame.getColumnNumber() ?? 0];
 	const entry = findSourceMap(file)?.findEntry(line - 1, column - 1);
 	if (entry === undefined || !('originalLine' in entry)) return text;

@@ -1,3 +1,4 @@
+import { isTypeScript } from '@flotilla/loader';
 import type {
 	AnyNode,
 	ExportAllDeclaration,
@@ -125,7 +126,7 @@ class Conversion {
 		const head = `export default (0, (${IMPORTED}, ${DEFINE}, ${FORWARD}) => {${this.#prologue.join('')}`;
 		const body = this.#body + this.#source.slice(this.#copied);
 		// Stacks apply only the source maps of TypeScript.
-		const start = /\.(?:m?ts|tsx)$/.test(url) ? withHead(head, body) : head + body;
+		const start = isTypeScript(url) ? withHead(head, body) : head + body;
 		const source = [start, ';', ...this.#epilogue, '});', ...this.#imports].join('\n');
 		return { source, dependencies: [...this.#dependencies] };
 	}

@@ -5,7 +5,7 @@ import {
 	type ResolveHookSync,
 	registerHooks,
 } from 'node:module';
-import { installLoader } from '@flotilla/loader';
+import { installLoader, isTypeScript } from '@flotilla/loader';
 import { installGlobals } from '../globals/install.ts';
 import { allowSourceFiles } from '../globals/source-files.ts';
 import { runningProcess, runOutside } from '../kernel/kernel.ts';
@@ -262,7 +262,7 @@ class IncarnationLoader {
 
 	#replacement(replacements: ReadonlyMap<string, string>, url: string, text: string): Source {
 		const sources = this.#replaced.getOrInsertComputed(replacements, () => new Map());
-		const ofCode = /\.(?:m?ts|tsx)$/.test(url) ? 'module-typescript' : 'module';
+		const ofCode = isTypeScript(url) ? 'module-typescript' : 'module';
 		const format = url.endsWith('.json') ? 'json' : ofCode;
 		return sources.getOrInsertComputed(url, () => compilable(url, format, text));
 	}

@@ -1,5 +1,5 @@
 import { SourceMap } from 'node:module';
-import { type Compiled, compile } from '@flotilla/loader';
+import { type Compiled, compile, isTypeScript } from '@flotilla/loader';
 import { runOutside } from '../kernel/kernel.ts';
 
 /**
@@ -21,7 +21,7 @@ export function linesWith(piece: string, url: string, source: string): readonly 
 
 function compiledOf(url: string, source: string): Pick<Compiled, 'code' | 'map'> {
 	try {
-		return /\.(?:m?ts|tsx)$/.test(url) ? compile(url, source, true) : { code: source };
+		return isTypeScript(url) ? compile(url, source, true) : { code: source };
 	} catch {
 		// The file has been edited since it was loaded.
 		return { code: '' };

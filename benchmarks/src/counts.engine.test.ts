@@ -1,4 +1,5 @@
-// The database work of commands and orders on PostgreSQL. Unlike times, counts are the same on every machine.
+// The database work of commands and orders on PostgreSQL. It depends on how many callers share a commit, so the runner
+// gives this file all cores.
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';

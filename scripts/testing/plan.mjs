@@ -10,6 +10,9 @@ const FENCES = 'scripts/doctest.ts';
 /** The files of `tests/` that `npm test` runs too. */
 export const SMOKE = ['tests/faults/crash/kill-once.test.ts', 'tests/mutants/bank.test.ts'];
 
+/** These count the work that concurrent callers share, and callers that wait for a core share less. No other file runs beside them. */
+export const ALONE = ['benchmarks/src/counts.engine.test.ts'];
+
 /** For each group: the timeout of one test, and the assumed duration of a file that was not recorded. */
 const GROUPS = {
 	unit: { timeoutMs: 60_000, seconds: 1 },

@@ -3,7 +3,7 @@ import { globSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { findTests, planJobs, SMOKE, select } from './plan.mjs';
+import { ALONE, findTests, planJobs, SMOKE, select } from './plan.mjs';
 import { ON_PROVIDED, postgresFor } from './postgres-split.mjs';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
@@ -15,7 +15,8 @@ test('`npm test` and `test:all -- --rest` together run every file exactly once',
 	const jobs = [...planJobs(quick), ...planJobs(rest)];
 	assert.deepEqual(jobs.flatMap(({ files }) => files).sort(), paths);
 	assert.deepEqual(select(paths, { all: true }).files, paths);
-	for (const path of ['scripts/doctest.ts', ...SMOKE]) assert.ok(paths.includes(path), path);
+	for (const path of ['scripts/doctest.ts', ...SMOKE, ...ALONE])
+		assert.ok(paths.includes(path), path);
 });
 
 test('the listed files run on the provided PostgreSQL, if there is one, and all others do not', () => {

@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { planJobs } from './plan.mjs';
+import { ALONE, planJobs } from './plan.mjs';
 import { fixedJobs, runQueue } from './queue.mjs';
 import { runJob } from './run-job.mjs';
 import { progressOf, summaryOf } from './summary.mjs';
@@ -27,7 +27,11 @@ export async function runTests({ files, leftOut }, { root, flags, jobs, record, 
 		results.push(result);
 		console.log(progressOf(result, { done: results.length, total: queue.length, verbose }));
 	};
-	await runQueue(queue, run, { jobs: jobs ?? fixedJobs() });
+	const { alone = [], others = [] } = Object.groupBy(queue, ({ name }) =>
+		ALONE.includes(name) ? 'alone' : 'others',
+	);
+	await runQueue(alone, run, { jobs: 1 });
+	await runQueue(others, run, { jobs: jobs ?? fixedJobs() });
 	console.log(summaryOf(results, { leftOut, wallMs: performance.now() - startedMs }));
 	if (record) writeFileSync(recorded, durationsOf(root, seconds, results));
 	return (

@@ -40,7 +40,7 @@ export interface LoggedConnectionOptions {
 /** A connection that records the statements of its open transaction, and reports commits. */
 export class LoggedConnection implements ChangesetConnection {
 	readonly #options: LoggedConnectionOptions;
-	readonly #inner: NodeSqliteConnection;
+	#inner: NodeSqliteConnection;
 	#open: Entry[] = [];
 	#isSynced = true;
 	#checksForeignKeys = true;
@@ -60,7 +60,13 @@ export class LoggedConnection implements ChangesetConnection {
 
 	prepare(sql: string): SqliteStatement {
 		this.#assertOpen();
-		const statement = this.#inner.prepare(this.#options.rewrite(sql));
+		const text = this.#options.rewrite(sql);
+		let owner = this.#inner;
+		let compiled = owner.prepare(text);
+		const statement = (): SqliteStatement => {
+			if (owner !== this.#inner) [owner, compiled] = [this.#inner, this.#inner.prepare(text)];
+			return compiled;
+		};
 		const kind = kindOf(firstWord(sql));
 		const isQuery = onlyReads(sql);
 		const perform = <R>(values: readonly SqliteValue[], run: () => R): R => {
@@ -69,9 +75,9 @@ export class LoggedConnection implements ChangesetConnection {
 			return kind === 'reads' ? this.#unlogged(sql, run) : this.#logged({ sql, values, kind }, run);
 		};
 		return {
-			columns: () => statement.columns(),
-			all: (values, form) => perform(values, () => statement.all(values, form)),
-			run: (values) => perform(values, () => statement.run(values)),
+			columns: () => statement().columns(),
+			all: (values, form) => perform(values, () => statement().all(values, form)),
+			run: (values) => perform(values, () => statement().run(values)),
 		};
 	}
 
@@ -101,6 +107,12 @@ export class LoggedConnection implements ChangesetConnection {
 		if (!this.#isClosed) this.#endRecording?.();
 		if (!this.#isClosed && this.inTransaction) this.#inner.exec('rollback');
 		this.#isClosed = true;
+	}
+
+	/** Continues on a database with the same schema, and repeats the open transaction there. */
+	moveTo(database: DatabaseSync): void {
+		this.#inner = new NodeSqliteConnection(database);
+		this.#options.replay(this.#open);
 	}
 
 	/** Undoes the open transaction, calls `read`, and repeats the transaction. */

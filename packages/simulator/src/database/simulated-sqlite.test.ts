@@ -153,3 +153,19 @@ test('a checkpoint syncs commits without repeating them', (t) => {
 		assert.deepEqual(rows(), before.slice(0, -7));
 	}
 });
+
+test('a connection keeps its statements and its transaction when the content is replaced', () => {
+	const [{ sqlite, writer, numbers }, other] = [storage(), storage()];
+	other.writer('full').exec(`${create}; insert into t (n) values (1), (2)`);
+	const connection = writer('full');
+	connection.exec(create);
+	const count = connection.prepare('select count(*) as n from t');
+	assert.equal(count.all([])[0]?.n, 0);
+	connection.exec('begin; insert into t (n) values (3)');
+	sqlite.replace(other.sqlite.serialize());
+	assert.equal(count.all([])[0]?.n, 3);
+	connection.exec('commit');
+	assert.deepEqual(numbers(), [1, 2, 3]);
+	sqlite.close();
+	other.sqlite.close();
+});

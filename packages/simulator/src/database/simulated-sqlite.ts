@@ -81,6 +81,12 @@ export class SimulatedSqlite {
 		this.#disk = undefined;
 	}
 
+	/** Replaces the content by an image with the same schema. The connection stays open, and no listener is called. */
+	replace(image: Uint8Array): void {
+		this.returnTo(image);
+		this.#connection?.moveTo(this.#database);
+	}
+
 	/**
 	 * Opens a connection. Ends the previous one as a crash of its process would.
 	 *

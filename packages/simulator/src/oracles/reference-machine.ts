@@ -35,6 +35,11 @@ export interface ReferenceMachine {
 	rows(service: string, sql: string): readonly SqlRow[];
 	onCommit(service: string, listener: () => void): void;
 	images(): Images;
+	/**
+	 * Puts a later state of the same history under the running process, as if another instance had done that work. The
+	 * process keeps its memory, and may then serve only queries. No listener of `onCommit` is called.
+	 */
+	replace(images: Images): void;
 	/** Ends the process as a crash does, and waits until its successor is ready. */
 	restart(restart: Restart): Promise<void>;
 	/** Lets the process run no further event. */

@@ -96,6 +96,15 @@ export class SingleProcess implements ReferenceMachine {
 		return new Map(this.#images);
 	}
 
+	replace(images: Images): void {
+		runOutside(() => {
+			for (const [service, image] of images) {
+				if (this.#images.get(service) !== image) this.#fileOf(service).replace(image);
+				this.#images.set(service, image);
+			}
+		});
+	}
+
 	async restart({ images, idGapOf, rerunsTransactions = false }: Restart): Promise<void> {
 		const { machines, name, sleep } = this.#parts;
 		machines.crash(name, 'crash');

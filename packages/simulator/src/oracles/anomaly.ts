@@ -56,6 +56,13 @@ const WORDINGS: Readonly<Record<Difference['kind'], Wording>> = {
 		remedy:
 			'Let the late handler check that its row is still as it expects. If the order of two events matters, give them the same key.',
 	},
+	overtaken: {
+		name: ({ name }) => `race in ${name}`,
+		checks: ['event-order', 'lost-update', 'ignored-condition'],
+		summary: 'One request has another effect if a part of its work overtakes another part.',
+		remedy:
+			'If the order of two events matters, give them the same key. Otherwise let each handler work in either order.',
+	},
 	crash: {
 		name: (run) => `a crash changes the effect of ${outermostOf(run).name}`,
 		checks: ['repeated-effect', 'partial-effect', 'nondeterministic-saga'],
@@ -82,6 +89,13 @@ const WORDINGS: Readonly<Record<Difference['kind'], Wording>> = {
 		summary:
 			'Two days after the last call, a process responds unlike a new one with the same data.',
 		remedy: 'Keep the state in the database, or let the cache expire.',
+	},
+	'other instance': {
+		name: ({ name }) => `${name} misses the work of another instance`,
+		checks: ['stale-cache'],
+		summary:
+			'This instance has served the query between the calls of another. Two days later, it responds unlike a new one.',
+		remedy: 'Each instance has its own memory. Read from the database, or let the cache expire.',
 	},
 };
 
@@ -111,7 +125,7 @@ export function isDismissedAnomaly(difference: Difference, sources: Sources): bo
 
 /** Describes the calls, their schedule, and how its outcome differs. */
 export function messageOfAnomaly(
-	{ difference, witnesses, requests }: Anomaly,
+	{ difference, witnesses, requests, cause }: Anomaly,
 	setup: readonly ReferenceRequest[],
 	sources: Sources,
 ): string {
@@ -127,11 +141,12 @@ export function messageOfAnomaly(
 				'Requests:',
 				requests.map((one, number) => `${LETTERS[number]}  ${requestText(one)}`),
 			),
-			...section('Schedule:', kind === 'memory' ? [] : scheduleLines(execution, sources)),
-			...section('Outcome:', kind === 'memory' ? [] : outcomeLines(execution, fields)),
+			...section('Schedule:', requests.length === 0 ? [] : scheduleLines(execution, sources)),
+			...section('Outcome:', requests.length === 0 ? [] : outcomeLines(execution, fields)),
 			...shown.flatMap((one) =>
 				section(`But ${orderText(one.schedule)}:`, outcomeLines(one, fields)),
 			),
+			...section('Two days later:', cause ? [requestText(cause)] : []),
 			...witnesses.flatMap(({ call, reply, expected }) =>
 				section(`Afterwards, ${requestText(call)}`, [
 					replyText(reply),
@@ -209,6 +224,8 @@ function scheduleLines(
 	});
 	if (schedule.kind === 'crash')
 		lines.splice(resumedAt, 0, 'The process crashes, and another one starts.');
+	if (schedule.kind === 'postponed' && resumedAt < lines.length)
+		lines[resumedAt] += ', later than usual';
 	if (schedule.kind === 'rerun') lines.push('The function of each transaction has run twice.');
 	if (schedule.kind === 'preempted' && schedule.steps === 0)
 		lines.unshift(
@@ -218,7 +235,7 @@ function scheduleLines(
 }
 
 function outcomeLines(
-	{ replies, changes, schedule, thrown }: Execution,
+	{ replies, changes, schedule, thrown, sent }: Execution,
 	fields: readonly string[],
 ): readonly string[] {
 	if (thrown) return [];
@@ -231,6 +248,12 @@ function outcomeLines(
 	);
 	return [
 		...ran.map((number) => `${LETTERS[number]} ${replyText(replies[number] as Reply)}`),
+		...sent
+			.filter(({ action }) => action.end !== undefined)
+			.slice(0, ROWS_SHOWN)
+			.map(
+				({ request, action }) => `${LETTERS[request]} sends ${truncated(action.target, VALUE_MAX)}`,
+			),
 		...(differing.length > 0
 			? differing.slice(0, ROWS_SHOWN).map(changeText)
 			: ['These rows stay as they were.']),

@@ -2,8 +2,9 @@ import { limits } from '../limits.ts';
 import { textOf } from '../recording/recording.ts';
 import { callersOf, type HandlerRun, hasEffect } from '../recording/records.ts';
 import { isCall, type ReferenceCall, type ReferenceRequest } from './counterexample.ts';
-import { type Facts, factsOfReply, factsOfRows, type VolatileFields } from './facts.ts';
+import { type Facts, factsOfEffect, factsOfReply, type VolatileFields } from './facts.ts';
 import { leftoversIn } from './leftovers.ts';
+import { factsOfResults, looksAlike, observedRaceIn } from './observers.ts';
 import type { Execution, ReferenceRun, Reply, Schedule, State } from './reference-run.ts';
 import {
 	areAlike,
@@ -11,8 +12,11 @@ import {
 	errorIn,
 	haveSameStatuses,
 	interruptionIn,
+	overtakingIn,
 	pausedReaderOf,
+	peersOf,
 	raceIn,
+	readsTwice,
 } from './verdicts.ts';
 
 /** The parts that all comparisons of one run share. */
@@ -21,6 +25,8 @@ export interface Oracles {
 	readonly volatile: VolatileFields;
 	/** The names of the handlers that have had an effect in a compared schedule. */
 	readonly checked: Set<string>;
+	/** Whether the app runs as several instances, of which one may miss what another has done. */
+	readonly hasInstances: boolean;
 	/** Whether a handler is a part of successful commands too. Otherwise it may exist to record a failure. */
 	isOnSuccessPath(run: HandlerRun): boolean;
 }
@@ -37,9 +43,14 @@ export interface Proof {
 	readonly difference: Difference;
 	/** Empty if the difference `isSeen`, or if no probe shows it. */
 	readonly witnesses: readonly Witness[];
+	/** The probe whose effect they show, if it is none of them. */
+	readonly cause?: ReferenceCall;
 }
 
-const VARIANTS = [1, 2, 3] as const;
+type Preempted = Extract<Schedule, { kind: 'preempted' }>;
+
+/** Each has other times and other generated ids than variant 0. */
+export const VARIANTS: readonly number[] = [1, 2, 3];
 
 /** Runs the schedules of one or two requests from one state, and judges them. */
 export class Comparison {
@@ -64,7 +75,7 @@ export class Comparison {
 		const crashes = commits
 			.slice(0, limits.pausesOfRequest)
 			.map((_, index): Schedule => ({ kind: 'crash', commit: index + 1 }));
-		return [schedule, ...crashes, { kind: 'rerun' }];
+		return [schedule, ...crashes, { kind: 'rerun' }, ...postponementsOf(steps)];
 	}
 
 	/** Runs a schedule once, so its difference may be due to a time or a random value. */
@@ -77,18 +88,40 @@ export class Comparison {
 		for (const step of execution.steps)
 			if (step.hasEffect) for (const { name } of callersOf(step.run)) checked.add(name);
 		if (schedule.kind === 'serial') return await this.#leftoverIn(execution, variant);
+		if (schedule.kind === 'postponed')
+			return overtakingIn(execution, serial[0] as Execution, volatile);
 		if (schedule.kind !== 'preempted')
 			return interruptionIn(execution, serial[0] as Execution, volatile);
+		return await this.#raceIn(execution, { schedule, serial, variant });
+	}
 
-		const isLike = (others: readonly Execution[]): boolean =>
-			others.some((other) => areAlike(execution, other, volatile));
-		if (isLike(serial)) return undefined;
-		const leftover = await this.#leftoverIn(execution, variant);
+	async #raceIn(
+		execution: Execution,
+		parts: { schedule: Preempted; serial: readonly Execution[]; variant: number },
+	): Promise<Difference | undefined> {
+		const { schedule, serial, variant } = parts;
+		const { volatile } = this.#oracles;
+		const reader = pausedReaderOf(execution);
+		const alikeOf = (others: readonly Execution[]): readonly Execution[] =>
+			others.filter((other) => areAlike(execution, other, volatile));
+		// The result of a saga may show the work of others between its steps.
+		const like = alikeOf(serial);
+		if (like.some((other) => !reader || looksAlike(execution, other, volatile))) return undefined;
+		const leftover = like.length === 0 ? await this.#leftoverIn(execution, variant) : undefined;
 		if (leftover !== undefined) return leftover;
-		if (pausedReaderOf(execution) === undefined) return raceIn(execution, serial, volatile);
+		if (reader === undefined) return raceIn(execution, serial, volatile);
 		const moments = await this.#momentsAround(schedule, variant);
-		if (moments === undefined || isLike(moments)) return undefined;
-		return raceIn(execution, [...serial, ...moments], volatile);
+		if (moments === undefined) return undefined;
+		const references = [...serial, ...moments];
+		if (alikeOf(references).length === 0) {
+			const race = raceIn(execution, references, volatile);
+			if (race || !references.some((one) => haveSameStatuses(one, execution))) return race;
+			// Without a suspicion, no proof would find the fields in which these rows vary.
+			learn(volatile, await this.#variantsOf(execution));
+		}
+		const alike = alikeOf(references);
+		if (alike.length === 0) return undefined;
+		return observedRaceIn(execution, { reader, references, alike, volatile });
 	}
 
 	/**
@@ -99,17 +132,14 @@ export class Comparison {
 	async prove(suspected: Difference, probes: readonly ReferenceCall[]): Promise<Proof | undefined> {
 		const { volatile } = this.#oracles;
 		const { schedule } = suspected.execution;
-		const variantsOf = (one: Execution): Promise<Execution[]> =>
-			Array.fromAsync(VARIANTS, (variant) => this.#execute(one.schedule, variant));
-		const own = await variantsOf(suspected.execution);
-		volatile.learn(own.map(({ changes }) => factsOfRows(changes)));
+		learn(volatile, await this.#variantsOf(suspected.execution));
 		const difference = await this.differenceIn(schedule);
 		if (difference === undefined) return undefined;
 		if (difference.excuse !== undefined) return { difference, witnesses: [] };
 
 		for (const execution of [difference.execution, ...difference.references]) {
-			const variants = await variantsOf(execution);
-			volatile.learn(variants.map(({ changes }) => factsOfRows(changes)));
+			const variants = await this.#variantsOf(execution);
+			learn(volatile, variants);
 			if (execution.isComplete && !variants.every((one) => areAlike(one, execution, volatile)))
 				return undefined;
 		}
@@ -136,6 +166,10 @@ export class Comparison {
 		return execution;
 	}
 
+	#variantsOf({ schedule }: Execution): Promise<Execution[]> {
+		return Array.fromAsync(VARIANTS, (variant) => this.#execute(schedule, variant));
+	}
+
 	#serial(variant: number): Promise<Execution[]> {
 		const [first, second] = this.requests;
 		const needsFirst =
@@ -160,11 +194,14 @@ export class Comparison {
 	 * Pauses the first request of a serial order before each of its steps. A timer has begun when its work was claimed. The last pause
 	 * comes first, because the step after it is the last one that could have noticed the rival.
 	 */
-	#preemptionsOf({ schedule, steps }: Execution): readonly Schedule[] {
+	#preemptionsOf(execution: Execution): readonly Schedule[] {
+		const { schedule, steps } = execution;
 		const [first = 0] = schedule.kind === 'serial' ? schedule.order : [];
 		const rival = steps.findIndex(({ request }) => request !== first);
 		const alone = rival < 0 ? steps : steps.slice(0, rival);
-		const count = alone.findLastIndex((step) => step.hasEffect) + 1;
+		const count = readsTwice({ ...execution, steps: alone })
+			? alone.length
+			: alone.findLastIndex((step) => step.hasEffect) + 1;
 		return Array.from({ length: Math.min(count, limits.pausesOfRequest) }, (_, steps) => steps)
 			.filter((steps) => steps > 0 || !isCall(this.requests[first] as ReferenceRequest))
 			.reverse()
@@ -177,7 +214,7 @@ export class Comparison {
 	 * @returns `undefined` if one of these cannot be compared.
 	 */
 	async #momentsAround(
-		{ first }: Extract<Schedule, { kind: 'preempted' }>,
+		{ first }: Preempted,
 		variant: number,
 	): Promise<readonly Execution[] | undefined> {
 		const own = (await this.schedules()).filter(
@@ -221,11 +258,9 @@ export class Comparison {
 		probes: readonly ReferenceCall[],
 	): Promise<readonly Witness[]> {
 		const { volatile } = this.#oracles;
-		const peers = references.filter(
-			(one) => kind === 'leftover' || haveSameStatuses(one, execution),
-		);
-		const own = await this.#probe(execution.schedule, probes);
-		const others = await Array.fromAsync(peers, ({ schedule }) => this.#probe(schedule, probes));
+		const peers = kind === 'leftover' ? references : peersOf(execution, references);
+		const own = await this.#probe(execution, probes);
+		const others = await Array.fromAsync(peers, (peer) => this.#probe(peer, probes));
 		const differs = (index: number, other: readonly Probed[]): boolean => {
 			const [left, right] = [own[index]?.facts, other[index]?.facts];
 			if (left === undefined || right === undefined) return false;
@@ -247,13 +282,16 @@ export class Comparison {
 	}
 
 	/** Makes the probes after a schedule, in each variant. */
-	async #probe(schedule: Schedule, probes: readonly ReferenceCall[]): Promise<readonly Probed[]> {
+	async #probe(
+		{ schedule, originMs }: Execution,
+		probes: readonly ReferenceCall[],
+	): Promise<readonly Probed[]> {
 		const { reference, volatile } = this.#oracles;
 		const variants = await Array.fromAsync(VARIANTS, async (variant) => {
 			await reference.execute(this.#state, this.requests, { schedule, variant });
 			return await repliesTo(probes, reference);
 		});
-		return stableOf(probes, variants, volatile);
+		return stableOf(probes, variants, { volatile, originMs });
 	}
 }
 
@@ -281,17 +319,38 @@ export async function repliesTo(
 export function stableOf(
 	probes: readonly ReferenceCall[],
 	variants: readonly (readonly (Reply | undefined)[])[],
-	volatile: VolatileFields,
+	{ volatile, originMs }: { readonly volatile: VolatileFields; readonly originMs?: number },
 ): readonly Probed[] {
 	return probes.map(({ operation }, index) => {
 		const replies = variants.flatMap((all) => all[index] ?? []);
 		const [reply] = replies;
 		if (replies.length < variants.length) return { reply, facts: undefined };
-		const all = replies.map((one) => factsOfReply(operation, one));
+		const all = replies.map((one) => factsOfReply(operation, one, originMs));
 		volatile.learn(all);
 		const isStable = all.every((facts) => volatile.areEqual(facts, all[0] as Facts));
 		return { reply, facts: isStable ? all[0] : undefined };
 	});
+}
+
+/** Postpones each step beside which other work was waiting, if two handlers of one service are still to come. */
+function postponementsOf(steps: Execution['steps']): readonly Schedule[] {
+	const mayCollide = (later: Execution['steps']): boolean =>
+		[...Map.groupBy(new Set(later.map(({ run }) => run)), ({ service }) => service).values()].some(
+			({ length }) => length > 1,
+		);
+	return steps
+		.flatMap(({ contestedTurn: turn }, index): Schedule | [] =>
+			turn !== undefined && mayCollide(steps.slice(index)) ? { kind: 'postponed', turn } : [],
+		)
+		.slice(0, limits.pausesOfRequest);
+}
+
+/** @param variants Those of one schedule. */
+function learn(volatile: VolatileFields, variants: readonly Execution[]): void {
+	volatile.learn(variants.map(factsOfEffect));
+	const results = variants.map(factsOfResults);
+	for (const number of results[0]?.keys() ?? [])
+		volatile.learn(results.map((all) => all[number] as Facts));
 }
 
 function keyOf(schedule: Schedule, variant: number): string {
@@ -301,5 +360,6 @@ function keyOf(schedule: Schedule, variant: number): string {
 function kindOf(execution: Execution): Difference['kind'] {
 	const { kind } = execution.schedule;
 	if (kind === 'crash' || kind === 'rerun') return kind;
+	if (kind === 'postponed') return 'overtaken';
 	return pausedReaderOf(execution) === undefined ? 'late step' : 'stale read';
 }

@@ -46,6 +46,11 @@ export function nameOfRequest(request: ReferenceRequest): string {
 	return isCall(request) ? request.operation : `the timer of ${request.timer}`;
 }
 
+/** The same for calls that differ only in their ids and keys. */
+export function questionOf({ operation, input, principal }: ReferenceCall): string {
+	return JSON.stringify([operation, input, principal]);
+}
+
 /** Whether a value, such as a part of a file that somebody has edited, has the shape of a counterexample. */
 export function isCounterexample(value: unknown): value is Counterexample {
 	const { setup, requests, probes } = (value ?? {}) as Partial<Counterexample>;

@@ -12,6 +12,8 @@ export interface Step {
 	readonly changes: readonly RowChange[];
 	/** Whether it has committed anything, even a value that was there already. */
 	readonly hasEffect: boolean;
+	/** The number of its turn, if other work was waiting too. */
+	readonly contestedTurn: number | undefined;
 }
 
 /** An undeclared error of a handler. */
@@ -36,8 +38,8 @@ interface Waiting {
 	readonly name: string;
 	/** Absent for a delivery. */
 	readonly run: HandlerRun | undefined;
-	/** The number of turns before it has arrived. */
-	readonly turn: number;
+	/** The number of turns before it has arrived; `Infinity` if it is postponed. */
+	turn: number;
 	readonly release: () => void;
 }
 
@@ -59,6 +61,10 @@ export class Dispatcher {
 	current = 0;
 	/** The earliest time at which a timer was going to be due, after any step. */
 	firstTimerMs: number = Infinity;
+	/** The work whose turn has this number waits until no other does. */
+	postponedTurn: number | undefined;
+	/** The number of steps before that work. */
+	postponedTo = 0;
 
 	readonly #host: WorkloadWorld;
 	readonly #tables: Tables;
@@ -121,6 +127,8 @@ export class Dispatcher {
 		await this.#settle();
 		for (let waitedMs = 0; this.thrown === undefined && this.#turns < TURNS_MAX;) {
 			if (until?.()) return true;
+			const usual = this.#nextOf(request);
+			if (usual !== undefined && this.#turns === this.postponedTurn) usual.turn = Infinity;
 			const next = this.#nextOf(request);
 			if (next !== undefined) await this.#release(next);
 			else if (!this.#isBusy(request)) return until === undefined;
@@ -162,6 +170,8 @@ export class Dispatcher {
 	async #release(waiting: Waiting): Promise<void> {
 		const { request } = waiting;
 		this.#waiting.splice(this.#waiting.indexOf(waiting), 1);
+		const contestedTurn = this.#waiting.length > 0 ? this.#turns : undefined;
+		if (waiting.turn === Infinity) this.postponedTo = this.steps.length;
 		this.#turns++;
 		this.current = request;
 		waiting.release();
@@ -180,7 +190,7 @@ export class Dispatcher {
 		if (run === undefined) return;
 		this.#rows = rows;
 		const effect = changes.length > 0 || transactions.some(hasEffect);
-		this.steps.push({ request, run, transactions, changes, hasEffect: effect });
+		this.steps.push({ request, run, transactions, changes, hasEffect: effect, contestedTurn });
 	}
 
 	async #settle(): Promise<void> {

@@ -8,15 +8,10 @@ interface Stored {
 	readonly body: ArrayBuffer;
 }
 
-interface Cause {
-	readonly number: number;
-	readonly request: ReferenceRequest | undefined;
-}
-
 /** The state of a double cannot be restored. So its first response is recorded, and the same request gets it in every schedule. */
 export class ExternalResponses {
-	/** The requests of the current execution that have reached an external server. */
-	fetchers: Set<number> = new Set();
+	/** Whether the process has crashed, but is still running its last event. */
+	isCutOff = false;
 
 	readonly #recording: Recording;
 	readonly #stored = new Map<string, Stored>();
@@ -29,19 +24,17 @@ export class ExternalResponses {
 
 	/** Call it before each execution. */
 	begin(): void {
-		this.fetchers = new Set();
 		this.#keys = new Map();
 	}
 
 	async respond(
 		send: () => Promise<Response>,
-		causeOf: (run: HandlerRun) => Cause,
+		causeOf: (run: HandlerRun) => ReferenceRequest | undefined,
 	): Promise<Response> {
+		if (this.isCutOff) return await Promise.withResolvers<Response>().promise;
 		const { run } = this.#recording.scope;
 		if (run === undefined) return await send();
-		const { number, request } = causeOf(run);
-		this.fetchers.add(number);
-		const handler = `${textOf(request)} ${run.name}`;
+		const handler = `${textOf(causeOf(run))} ${run.name}`;
 		const keys = this.#keys.getOrInsert(handler, []);
 		if (!keys.includes(run.key)) keys.push(run.key);
 		const place = `${handler} ${keys.indexOf(run.key)} ${run.actions.length}`;

@@ -132,6 +132,11 @@ export class History {
 					successes().filter(({ request }) => nameOfRequest(request) === name).length <
 					CATCH_UP.successes;
 				for (let left = CATCH_UP.attempts; left > 0 && isBehind(); left--) {
+					// Only the planner makes up values, which a first call or a unique key needs.
+					if (left === CATCH_UP.attempts) {
+						await this.#move(this.#planner.plan(target));
+						continue;
+					}
 					const kinds = [
 						...Map.groupBy(successes(), ({ request }) => nameOfRequest(request)).values(),
 					];

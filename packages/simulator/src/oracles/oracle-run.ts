@@ -29,7 +29,14 @@ export class OracleRun {
 	#counterexample: Counterexample | undefined;
 
 	/** @throws {TypeError} An option is invalid. */
-	constructor(host: WorkloadWorld, machine: ReferenceMachine, options: WorkloadOptions) {
+	constructor(
+		host: WorkloadWorld,
+		machine: ReferenceMachine,
+		{
+			options,
+			hasInstances,
+		}: { readonly options: WorkloadOptions } & Pick<Oracles, 'hasInstances'>,
+	) {
 		this.#host = host;
 		this.#options = options;
 		this.#targets = targetsOf(host.app, options);
@@ -38,6 +45,7 @@ export class OracleRun {
 			reference: this.reference,
 			volatile: new VolatileFields(),
 			checked: new Set(),
+			hasInstances,
 			isOnSuccessPath: () => true,
 		};
 	}

@@ -1,11 +1,11 @@
 import { isDeclaredError, isFlotillaError } from 'flotilla';
-import { type HandlerRun, hasEffect } from '../recording/records.ts';
+import { type Action, type HandlerRun, hasEffect } from '../recording/records.ts';
 import { isRetryable } from '../workload/callers.ts';
 import { linked } from '../workload/script/links.ts';
 import type { CallLink } from '../workload/script/script.ts';
 import { shortNameOf, type Target } from '../workload/targets.ts';
 import type { WorkloadWorld } from '../workload/workload-world.ts';
-import { isCall, type ReferenceRequest } from './counterexample.ts';
+import { isCall, type ReferenceCall, type ReferenceRequest } from './counterexample.ts';
 import { Dispatcher, type Step, type Thrown } from './dispatcher.ts';
 import { ExternalResponses } from './external-responses.ts';
 import type { Images, ReferenceMachine } from './reference-machine.ts';
@@ -25,6 +25,8 @@ export type Schedule =
 	| { readonly kind: 'serial'; readonly order: readonly number[] }
 	/** One of two is paused after some steps, while the other runs as far as it can. */
 	| { readonly kind: 'preempted'; readonly first: number; readonly steps: number }
+	/** The work that has one turn of a request comes after all its other work that can run. */
+	| { readonly kind: 'postponed'; readonly turn: number }
 	/** The process of one request crashes at a commit, from 1. Its caller retries. */
 	| { readonly kind: 'crash'; readonly commit: number }
 	/** Each transaction of one request is rolled back once, as after a conflict. */
@@ -37,24 +39,34 @@ export interface Reply {
 	readonly code?: string;
 }
 
+/** A request to an external server that may change something there. */
+export interface Sent {
+	/** The number of the request that has caused it. */
+	readonly request: number;
+	readonly action: Action;
+}
+
 export interface Execution {
 	readonly schedule: Schedule;
+	readonly requests: readonly ReferenceRequest[];
+	/** A wall time shortly before it, which is the same for all executions of these requests from one state. */
+	readonly originMs: number;
 	readonly replies: readonly Reply[];
 	readonly steps: readonly Step[];
 	readonly runs: readonly HandlerRun[];
 	/** From its first state to its last. */
 	readonly changes: readonly RowChange[];
-	/** The number of steps before the paused request continued, or before the crash. */
+	/** The number of steps before the paused or postponed work, or before the crash. */
 	readonly resumedAt: number;
 	/** Whether the paused request had responded before its pause. */
 	readonly hadResponded: boolean;
-	/** The requests that have reached an external server. */
-	readonly fetchers: ReadonlySet<number>;
+	readonly sent: readonly Sent[];
 	readonly thrown: Thrown | undefined;
 	/** Whether all its work has ended, and no other timer has come due. Otherwise it cannot be compared. */
 	readonly isComplete: boolean;
 }
 
+const UNSAFE = /^(?:POST|PUT|PATCH|DELETE) /;
 const PATIENCE_MS = 12_000;
 /** A request that takes longer beside a paused one probably waits for its lock. */
 const RIVAL_PATIENCE_MS = 300;
@@ -109,6 +121,10 @@ export class ReferenceRun {
 		return request && isCall(request) ? request.id : undefined;
 	}
 
+	isQuery({ operation }: ReferenceCall): boolean {
+		return this.#targets.get(operation)?.operation.kind === 'query';
+	}
+
 	/** Waits for the work of the scenario's own calls. @returns `undefined` if that does not end. */
 	async start(): Promise<State | undefined> {
 		await this.#host.world.sleep(REST_MS);
@@ -134,6 +150,14 @@ export class ReferenceRun {
 		this.#outputs = new Map(state.outputs);
 		const gaps = variant > 0 && { idGapOf: () => variant * ID_GAP };
 		await this.#machine.restart({ images: state.images, rerunsTransactions, ...gaps });
+		this.#tables.forget('rows');
+	}
+
+	/** Continues in a later state, as if another instance had got there. The process keeps its memory. */
+	replace(state: State): void {
+		this.#machine.setWallMs(Math.max(Date.now(), state.wallMs));
+		this.#outputs = new Map(state.outputs);
+		this.#machine.replace(state.images);
 		this.#tables.forget('rows');
 	}
 
@@ -194,7 +218,8 @@ export class ReferenceRun {
 		}
 		// A short delay may run out in one schedule, and not in another.
 		const isUndisturbed = Date.now() < horizonMs;
-		return { ...this.#ended(schedule, state.rows, hasEnded && isUndisturbed), ...pause };
+		const originMs = Math.max(state.wallMs, state.timers[own]?.dueMs ?? 0);
+		return { ...this.#ended(schedule, state.rows, hasEnded && isUndisturbed), ...pause, originMs };
 	}
 
 	#begin(requests: readonly ReferenceRequest[], content: Content = this.#tables.read()): Content {
@@ -204,10 +229,7 @@ export class ReferenceRun {
 		this.#dispatcher = dispatcher;
 		this.#responses.begin();
 		dispatcher.attach(this.#machine, (send) =>
-			this.#responses.respond(send, (run) => {
-				const number = dispatcher.requestOf(run);
-				return { number, request: requests[number] };
-			}),
+			this.#responses.respond(send, (run) => requests[dispatcher.requestOf(run)]),
 		);
 		return content;
 	}
@@ -217,13 +239,18 @@ export class ReferenceRun {
 		const replies = [...this.#replies];
 		return {
 			schedule,
+			requests: this.#requests,
+			originMs: Date.now(),
 			replies,
 			steps: [...steps],
 			runs: [...runs],
 			changes: changesBetween(rows, this.#tables.read().rows),
 			resumedAt: 0,
 			hadResponded: false,
-			fetchers: this.#responses.fetchers,
+			sent: runs
+				.flatMap(({ actions }) => actions)
+				.filter(({ kind, target }) => kind === 'fetch' && UNSAFE.test(target))
+				.map((action) => ({ request: this.#dispatcher.requestOf(action.run), action })),
 			thrown,
 			isComplete: hasEnded && replies.every(({ status }) => status !== 'fails'),
 		};
@@ -248,6 +275,7 @@ export class ReferenceRun {
 
 	#follow(schedule: Schedule, pause: Pause): Promise<boolean> {
 		if (schedule.kind === 'preempted') return this.#preempt(schedule, pause);
+		if (schedule.kind === 'postponed') return this.#postpone(schedule.turn, pause);
 		if (schedule.kind === 'crash') return this.#crash(schedule.commit, pause);
 		return this.#runInOrder(schedule.kind === 'serial' ? schedule.order : [0]);
 	}
@@ -273,6 +301,13 @@ export class ReferenceRun {
 		return await this.#drain();
 	}
 
+	async #postpone(turn: number, pause: Pause): Promise<boolean> {
+		this.#dispatcher.postponedTurn = turn;
+		const hasEnded = await this.#runInOrder([0]);
+		pause.resumedAt = this.#dispatcher.postponedTo;
+		return hasEnded;
+	}
+
 	async #crash(commit: number, pause: Pause): Promise<boolean> {
 		const { recording } = this.#host;
 		let commits = 0;
@@ -281,11 +316,13 @@ export class ReferenceRun {
 			if (transaction.run === undefined || !hasEffect(transaction) || ++commits !== commit) return;
 			isAnswered = this.#replies[0]?.status !== 'waits';
 			this.#machine.freeze();
+			this.#responses.isCutOff = true;
 		};
 		const until = (): boolean => commits >= commit;
 		const hasCrashed =
 			this.#send(0) && (await this.#dispatcher.dispatch({ until, patienceMs: PATIENCE_MS }));
 		recording.onCommit = undefined;
+		this.#responses.isCutOff = false;
 		if (!hasCrashed) return false;
 		pause.resumedAt = this.#dispatcher.steps.length;
 		await this.restart();

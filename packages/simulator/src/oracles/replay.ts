@@ -29,13 +29,17 @@ export class Replay {
 	}
 
 	/** Tries all schedules. The recording then ends with the one that has failed. */
-	async anomalyOf({ setup, requests, probes }: Counterexample): Promise<Anomaly | undefined> {
-		const host = this.#host;
-		const { sources } = host.recording;
-		const state = await this.#stateAfter(setup);
+	async anomalyOf(example: Counterexample): Promise<Anomaly | undefined> {
+		const { requests, probes } = example;
+		const { sources } = this.#host.recording;
+		const states = await this.#statesOf(example);
+		const state = states?.at(-1);
 		if (state === undefined) return undefined;
 		if (requests.length === 0) {
-			const proof = await memoryProofOf(this.#oracles, probes, { host, isPatient: true });
+			const options = { host: this.#host, isPatient: true };
+			let proof = await memoryProofOf(this.#oracles, probes, options);
+			if (this.#oracles.hasInstances)
+				proof ??= await memoryProofOf(this.#oracles, probes, { ...options, states });
 			return proof && !isDismissedAnomaly(proof.difference, sources)
 				? { ...proof, requests, probes }
 				: undefined;
@@ -60,9 +64,9 @@ export class Replay {
 
 	/** Returns the fewest calls that it finds for an anomaly; `undefined` if not even all of them repeat it. */
 	async shrunk(anomaly: Anomaly, earlier: readonly Entry[]): Promise<Counterexample | undefined> {
-		const { requests, witnesses, difference } = anomaly;
+		const { requests, witnesses, difference, cause } = anomaly;
 		const all = earlier.map(({ request }) => request);
-		const isMemory = requests.length === 0;
+		const isMemory = difference.kind === 'memory';
 		const whole = earlier.filter(({ before, after }) => isMemory || before.images !== after.images);
 		const last = Math.max(-1, ...witnesses.map(({ call }) => anomaly.probes.indexOf(call)));
 		const exampleOf = (
@@ -73,7 +77,7 @@ export class Replay {
 			requests,
 			probes,
 		});
-		const shown = [...new Set(witnesses.map(({ call }) => call))];
+		const shown = [...new Set([cause ?? [], witnesses.map(({ call }) => call)].flat())];
 		let attempts = 0;
 		const fails = async (some: readonly ReferenceRequest[]): Promise<boolean> =>
 			attempts++ < limits.shrinkAttemptsOfAnomaly &&
@@ -116,16 +120,16 @@ export class Replay {
 	}
 
 	/** Like `anomalyOf`, but for one schedule, and without the effort of a proof. */
-	async #mayRepeat(
-		{ difference }: Anomaly,
-		{ setup, requests, probes }: Counterexample,
-	): Promise<boolean> {
-		const state = await this.#stateAfter(setup);
+	async #mayRepeat({ difference }: Anomaly, example: Counterexample): Promise<boolean> {
+		const { requests, probes } = example;
+		const states = await this.#statesOf(example);
+		const state = states?.at(-1);
 		if (state === undefined) return false;
+		const beside = difference.kind === 'other instance' && { states };
+		const options = { host: this.#host, isPatient: false, ...beside };
 		const again =
 			requests.length === 0
-				? (await memoryProofOf(this.#oracles, probes, { host: this.#host, isPatient: false }))
-						?.difference
+				? (await memoryProofOf(this.#oracles, probes, options))?.difference
 				: await new Comparison(this.#oracles, state, requests).differenceIn(
 						difference.execution.schedule,
 					);
@@ -137,15 +141,18 @@ export class Replay {
 		);
 	}
 
-	async #stateAfter(setup: readonly ReferenceRequest[]): Promise<State | undefined> {
+	/** Returns the state after the setup. Without requests, those on the way come before it. */
+	async #statesOf({ setup, requests }: Counterexample): Promise<readonly State[] | undefined> {
 		const { reference } = this.#oracles;
 		await reference.restore(this.#first);
+		const states = [this.#first];
 		for (const request of setup) {
 			const { steps } = await reference.perform(request);
 			const hasEffect = !isCall(request) || steps.some((step) => step.hasEffect);
 			if (hasEffect && !(await reference.rest())) return undefined;
+			if (hasEffect && requests.length === 0) states.push(reference.save());
 		}
-		return reference.save();
+		return [...states, reference.save()];
 	}
 }
 

@@ -7,6 +7,7 @@ import { Comparison, type Oracles } from './comparison.ts';
 import {
 	isCall,
 	nameOfRequest,
+	questionOf,
 	type ReferenceCall,
 	type ReferenceRequest,
 } from './counterexample.ts';
@@ -16,7 +17,7 @@ import type { HistoryParts } from './history.ts';
 import { memoryProofOf } from './memory.ts';
 import type { Execution, State } from './reference-run.ts';
 import { RelatedCalls, type Subject, subjectOf } from './related-calls.ts';
-import { type Difference, readsEarly } from './verdicts.ts';
+import { type Difference, readsEarly, readsTwice } from './verdicts.ts';
 
 export interface SearchParts extends HistoryParts {
 	readonly oracles: Oracles;
@@ -55,8 +56,8 @@ export class Search {
 		const { entries, choices, reference } = this.#parts;
 		await this.#examineMemory();
 		this.#lastEvent = reference.events + limits.referenceEvents;
-		const effective = entries.filter(({ execution }) =>
-			execution.steps.some((step) => step.hasEffect),
+		const effective = entries.filter(
+			({ execution }) => readsTwice(execution) || execution.steps.some((step) => step.hasEffect),
 		);
 		// A request that has taken the last of something comes first.
 		const ranks = new Map(
@@ -95,31 +96,38 @@ export class Search {
 
 	async #examineMemory(): Promise<void> {
 		const { entries, oracles, host, calls, targets, found } = this.#parts;
-		const asked = entries.filter(({ execution }) => execution.runs[0]?.kind === 'query');
-		const distinct = new Map(
-			asked
-				.map(({ request }) => request)
-				.filter(isCall)
-				.map((call) => [textOf([call.operation, call.input, call.principal]), call]),
-		);
 		const outputs = entries.at(-1)?.after.outputs ?? new Map();
-		const probes = [...distinct.values()]
-			.slice(0, PROBES.ofMemory)
-			.map(({ operation, input, principal }) => {
-				const target = targets.find((one) => operation === shortNameOf(one.operation)) as Target;
-				return calls.make({ target, input, principal }, outputs);
-			});
-		const proof = await memoryProofOf(oracles, probes, { host, isPatient: false });
-		if (proof !== undefined)
-			this.#hasFound = await found({ ...proof, requests: [], probes }, entries);
+		const again = ({ operation, input, principal }: ReferenceCall): ReferenceCall => {
+			const target = targets.find((one) => operation === shortNameOf(one.operation)) as Target;
+			return calls.make({ target, input, principal }, outputs);
+		};
+		const callsOf = (some: readonly Entry[]): readonly ReferenceCall[] =>
+			some.map(({ request }) => request).filter(isCall);
+		const asked = callsOf(entries).filter((call) => oracles.reference.isQuery(call));
+		const distinct = new Map(asked.map((call) => [questionOf(call), call]));
+		const queries = [...distinct.values()].slice(0, PROBES.ofMemory);
+		// The last call of each command that has had an effect.
+		const effective = callsOf(entries.filter(({ execution }) => execution.changes.length > 0));
+		const commands = new Map(effective.map((call) => [call.operation, call])).values();
+		const probes = [...queries, ...commands, ...queries].map(again);
+		const history = entries.map(({ after }) => after);
+		for (const states of oracles.hasInstances ? [undefined, history] : [undefined]) {
+			const proof = await memoryProofOf(oracles, probes, { host, isPatient: false, states });
+			if (proof !== undefined && (await found({ ...proof, requests: [], probes }, entries))) {
+				this.#hasFound = true;
+				return;
+			}
+		}
 	}
 
 	async #examine(entry: Entry): Promise<void> {
 		const { request, execution } = entry;
-		if (this.#isWithin(`alone ${kindOf(request, execution)}`, 1))
+		const isQuery = readsTwice(execution);
+		if (!isQuery && this.#isWithin(`alone ${kindOf(request, execution)}`, 1))
 			await this.#compare(entry, [request], []);
 		// A call with one step cannot be paused. It still runs as the rival of others.
-		if (isCall(request) && execution.steps.findLastIndex((step) => step.hasEffect) < 1) return;
+		const lastEffect = execution.steps.findLastIndex((step) => step.hasEffect);
+		if (isCall(request) && !isQuery && lastEffect < 1) return;
 		if (execution.replies[0]?.status === 'is rejected') return;
 		for (const target of this.#parts.targets) {
 			if (target.operation.kind === 'command' && !this.#isOver)
@@ -153,7 +161,8 @@ export class Search {
 				when === 'after' &&
 				shared.length === 0 &&
 				!readsEarly(execution) &&
-				!mentions(tried, execution)
+				!mentions(tried, execution) &&
+				!disturbs(tried, execution)
 			)
 				continue;
 			const pair = [kindOf(request, execution), when, kindOf(rival, tried), ...shared].join();
@@ -246,6 +255,15 @@ function sharedTables(left: Execution, right: Execution): readonly string[] {
 	const isShared = ({ table, key }: Execution['changes'][number]): boolean =>
 		right.changes.some((other) => other.table === table && other.key === key);
 	return [...new Set(left.changes.filter(isShared).map(({ table }) => table))];
+}
+
+/** Whether a rival has changed the database of a query that `readsTwice`. */
+function disturbs(rival: Execution, query: Execution): boolean {
+	const service = query.steps[0]?.run.service;
+	return (
+		readsTwice(query) &&
+		rival.steps.some(({ run, changes }) => run.service === service && changes.length > 0)
+	);
 }
 
 /** Whether one has changed a row that refers to the key of a row that the other has changed. */

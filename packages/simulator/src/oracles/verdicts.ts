@@ -1,6 +1,7 @@
 import { callersOf, type HandlerRun, isCompensation, outermostOf } from '../recording/records.ts';
 import type { Step } from './dispatcher.ts';
-import { factsOfRows, fieldsOf, type VolatileFields } from './facts.ts';
+import { factsOfEffect, factsOfRows, fieldsOf, type VolatileFields } from './facts.ts';
+import { hasLostRequest, haveSameResults, mayBeArbitrated } from './observers.ts';
 import type { Execution } from './reference-run.ts';
 import { columnsOf, type RowChange } from './tables.ts';
 
@@ -9,11 +10,20 @@ export interface Difference {
 	/**
 	 * - `stale read`: a handler has done what it does at no single moment.
 	 * - `late step`: later work of a request has overwritten or missed another request.
+	 * - `overtaken`: a request has another effect if a part of its own work comes later.
 	 * - `crash`, `rerun`: a request has another effect if it is interrupted.
 	 * - `leftover`: a rejected request has changed an earlier row.
-	 * - `memory`: a new process responds differently.
+	 * - `memory`, `other instance`: a new process responds unlike one that has served all requests, or only the queries.
 	 */
-	readonly kind: 'stale read' | 'late step' | 'crash' | 'rerun' | 'leftover' | 'memory';
+	readonly kind:
+		| 'stale read'
+		| 'late step'
+		| 'overtaken'
+		| 'crash'
+		| 'rerun'
+		| 'leftover'
+		| 'memory'
+		| 'other instance';
 	readonly execution: Execution;
 	/** The executions that it should have resembled. */
 	readonly references: readonly Execution[];
@@ -23,7 +33,7 @@ export interface Difference {
 	readonly fields: readonly string[];
 	/** If the references lack other effects too: a response shows the difference only if it has one of these values. */
 	readonly values?: readonly unknown[];
-	/** Whether a caller has seen it already, by an error or by a success that no reference has. */
+	/** Whether a caller or an external server has seen it already. */
 	readonly isSeen: boolean;
 	/** Why the platform promises nothing better. Then it is only a hint. */
 	readonly excuse?: 'eventual consistency' | 'compensation' | 'external server';
@@ -32,8 +42,7 @@ export interface Difference {
 /** Whether two executions have the same statuses and the same effect. */
 export function areAlike(left: Execution, right: Execution, volatile: VolatileFields): boolean {
 	return (
-		haveSameStatuses(left, right) &&
-		volatile.areEqual(factsOfRows(left.changes), factsOfRows(right.changes))
+		haveSameStatuses(left, right) && volatile.areEqual(factsOfEffect(left), factsOfEffect(right))
 	);
 }
 
@@ -41,17 +50,36 @@ export function haveSameStatuses(left: Execution, right: Execution): boolean {
 	return left.replies.every(({ status }, index) => status === right.replies[index]?.status);
 }
 
-/** The command that has read in a step, itself or by a query. The steps of a saga are separate on purpose. */
+/** The references with the same statuses. One in which a request does nothing explains no execution in which it acts, if another can. */
+export function peersOf(
+	execution: Execution,
+	references: readonly Execution[],
+): readonly Execution[] {
+	const actorsOf = ({ steps }: Execution): ReadonlySet<number> =>
+		new Set(steps.filter((step) => step.hasEffect).map(({ request }) => request));
+	const peers = references.filter((one) => haveSameStatuses(one, execution));
+	const closest = peers.filter((one) => actorsOf(one).isSupersetOf(actorsOf(execution)));
+	return closest.length > 0 ? closest : peers;
+}
+
+/** The command or the outermost query that has read in a step, itself or by a query. The steps of a saga are separate on purpose. */
 function readerOf({ run, transactions }: Step): HandlerRun | undefined {
 	if (transactions[0] === undefined || transactions.some(({ isSnapshot }) => !isSnapshot))
 		return undefined;
 	const caller = callersOf(run).find(({ kind }) => kind !== 'query');
-	return caller?.kind === 'command' && !caller.isSaga ? caller : undefined;
+	if (caller === undefined) return outermostOf(run);
+	return caller.kind === 'command' && !caller.isSaga ? caller : undefined;
 }
 
 /** Whether a command reads before its transaction, which is how most races begin. */
 export function readsEarly({ steps }: Execution): boolean {
-	return steps.some((step) => readerOf(step) !== undefined);
+	return steps.some((step) => readerOf(step)?.kind === 'command');
+}
+
+/** Whether a query reads one database several times. Several services never promise a common moment. */
+export function readsTwice({ runs, steps }: Execution): boolean {
+	const services = new Set(steps.map(({ run }) => run.service));
+	return runs[0]?.kind === 'query' && steps.length > 1 && services.size === 1;
 }
 
 /** The handler that a schedule has paused after its read. */
@@ -87,15 +115,14 @@ export function raceIn(
 	// Guards that have made the rest of a request do nothing are how an app handles a race.
 	if (late[0] === undefined) return undefined;
 
-	const peers = references.filter((one) => haveSameStatuses(one, execution));
-	const facts = factsOfRows(execution.changes);
-	const others = (peers.length > 0 ? peers : references).map(({ changes }) => factsOfRows(changes));
-	const unexplained = volatile.unexplained(facts, others);
+	const peers = peersOf(execution, references);
+	const others = (peers.length > 0 ? peers : references).map(factsOfEffect);
+	const unexplained = volatile.unexplained(factsOfEffect(execution), others);
 	const fields =
 		unexplained.length > 0 ? unexplained : overwrittenIn(execution, { late, peers, volatile });
 	const common = { execution, references, fields, isSeen: peers.length === 0 };
 	const reader = pausedReaderOf(execution);
-	const excuse = excuseFor(execution, late);
+	const excuse = excuseFor(execution, late, references);
 	if (reader !== undefined) return { ...common, kind: 'stale read', run: reader, ...excuse };
 
 	const taken = valuesTakenIn(execution, first);
@@ -167,8 +194,12 @@ function overwrittenIn(
 }
 
 /** Sagas are not isolated, and an external server may decide between two requests. */
-function excuseFor(execution: Execution, late: readonly Step[]): Pick<Difference, 'excuse'> {
-	const { replies, runs, fetchers, steps, resumedAt } = execution;
+function excuseFor(
+	execution: Execution,
+	late: readonly Step[],
+	references: readonly Execution[],
+): Pick<Difference, 'excuse'> {
+	const { replies, runs, steps, resumedAt } = execution;
 	const early = steps.slice(0, resumedAt).filter(({ request }) => request === late[0]?.request);
 	const changesOf = (some: readonly Step[]) => some.flatMap(({ changes }) => changes);
 	// A saga that is made of events has no declared compensations.
@@ -181,7 +212,7 @@ function excuseFor(execution: Execution, late: readonly Step[]): Pick<Difference
 		runs.some(isCompensation)
 	)
 		return { excuse: 'compensation' };
-	return fetchers.size > 1 ? { excuse: 'external server' } : {};
+	return mayBeArbitrated(execution, references) ? { excuse: 'external server' } : {};
 }
 
 /** Whether a change deletes the row of an earlier insert, or takes back an earlier amount. */
@@ -193,17 +224,51 @@ function undoes(later: RowChange, earlier: RowChange): boolean {
 	return columnsOf(later).some((column) => growthOf(later, column) === -growthOf(earlier, column));
 }
 
+/** Judges a request of which some work has been postponed. */
+export function overtakingIn(
+	execution: Execution,
+	usual: Execution,
+	volatile: VolatileFields,
+): Difference | undefined {
+	const { steps, resumedAt } = execution;
+	// Added rows may record their order, as the running balance of a ledger does.
+	const touchedBy = (some: readonly Step[]): readonly string[] =>
+		some
+			.flatMap(({ changes }) => changes)
+			.flatMap((change) => [change.table, ...(change.before ? fieldsOf([change]) : [])]);
+	const touched = touchedBy([...steps, ...usual.steps]);
+	const fields = volatile
+		.unexplained(factsOfEffect(execution), [factsOfEffect(usual)])
+		.filter((field) => touched.includes(field));
+	const writersIn = (some: readonly Step[]): readonly Step[] =>
+		some.filter((step) => touchedBy([step]).some((field) => fields.includes(field)));
+	const writers = writersIn(steps);
+	const missing = writersIn(usual.steps).find(({ run }) =>
+		writers.every((one) => one.run.name !== run.name),
+	);
+	const { run } = steps.find((one) => one.run.name === missing?.run.name) ?? writers.at(-1) ?? {};
+	if (run === undefined) return undefined;
+	const excuses = [excuseFor(usual, [], []), excuseFor(execution, steps.slice(resumedAt), [])];
+	const found = { execution, references: [usual], run, fields, isSeen: false };
+	return { ...found, kind: 'overtaken', ...excuses[0], ...excuses[1] };
+}
+
 /** Judges a request that has crashed, or whose transactions have run again. */
 export function interruptionIn(
 	execution: Execution,
 	alone: Execution,
 	volatile: VolatileFields,
 ): Difference | undefined {
-	const { schedule, steps, resumedAt, changes } = execution;
-	const fields = volatile.unexplained(factsOfRows(changes), [factsOfRows(alone.changes)]);
+	const { schedule, steps, resumedAt } = execution;
+	const fields = volatile.unexplained(factsOfEffect(execution), [factsOfEffect(alone)]);
 	const kind = schedule.kind === 'rerun' ? 'rerun' : 'crash';
 	const writer = steps.find((step) => fieldsOf(step.changes).some((one) => fields.includes(one)));
-	const run = (kind === 'crash' ? steps[resumedAt - 1] : writer)?.run;
-	if (fields.length === 0 || run === undefined) return undefined;
-	return { kind, execution, references: [alone], run, fields, isSeen: false };
+	const run = (kind === 'crash' ? steps[resumedAt - 1] : (writer ?? steps.at(0)))?.run;
+	// The retry of an `idempotent` command may say that nothing was left to do.
+	const isSeen =
+		kind === 'crash'
+			? hasLostRequest(execution, alone)
+			: !haveSameResults(execution, alone, volatile);
+	if ((fields.length === 0 && !isSeen) || run === undefined) return undefined;
+	return { kind, execution, references: [alone], run, fields, isSeen };
 }

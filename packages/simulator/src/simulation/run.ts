@@ -53,6 +53,7 @@ export async function runOnce(
 		urls,
 		load,
 		options,
+		hasInstances: chosen.instances !== 'one process' && chosen.instances !== 1,
 		scenario,
 		postgres,
 		startingPoint,

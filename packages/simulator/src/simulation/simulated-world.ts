@@ -78,6 +78,8 @@ export interface WorldParts {
 	readonly urls: { readonly old: string; readonly new: string };
 	readonly load: LoadOptions;
 	readonly options: SimulateOptions;
+	/** Whether the simulation has asked for several instances, even if a run of the oracles has only one. */
+	readonly hasInstances: boolean;
 	readonly scenario: Scenario;
 	readonly postgres: PostgresServers;
 	/** Absent if the databases start empty. */
@@ -504,7 +506,12 @@ export class SimulatedWorld implements World {
 		};
 		if (this.#single !== undefined) {
 			this.#guesses = guesses;
-			return this.#runOracles(new OracleRun(host, this.#single, workload));
+			return this.#runOracles(
+				new OracleRun(host, this.#single, {
+					options: workload,
+					hasInstances: this.#parts.hasInstances,
+				}),
+			);
 		}
 		const running = new Workload(host, workload);
 		this.#guesses = guesses;

@@ -44,8 +44,8 @@ export interface FileSystem {
 
 export interface FileNode {
 	name_next?: FileNode;
-	/** The bytes of a file, or the entries of a directory. */
-	contents?: Uint8Array | Record<string, FileNode>;
+	/** The bytes of a file, or the entries of a directory. An empty file may have `null`. */
+	contents?: Uint8Array | Record<string, FileNode> | null;
 }
 
 export interface FileStream {

@@ -31,6 +31,10 @@ export interface DatabaseEngine {
 	restart(): void;
 	/** Copies the committed and the prepared transactions. The result returns to them: call it once, after `crash`. */
 	copy?(): () => void;
+	/** Like `copy`, but its result can be called at any time and again. Open transactions then repeat their statements. */
+	save?(): () => void;
+	/** Runs and commits a statement of the simulator itself, regardless of open transactions. It calls no listener. */
+	administer?(statement: SqlStatement): readonly SqlRow[];
 	/** Frees the memory. */
 	close(): void;
 }

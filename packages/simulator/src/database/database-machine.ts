@@ -40,6 +40,8 @@ export interface DatabaseMachineOptions {
 	/** The service that owns the database. */
 	readonly service: string;
 	readonly openEngine: (surroundings: EngineSurroundings) => DatabaseEngine;
+	/** Whether statements and commits take no time, as in an embedded database. Default: `false`. */
+	readonly isInstant?: boolean;
 	/** Called when the machine has run a statement of a client; without `changes` if it has failed. */
 	readonly onStatement: (statement: SqlStatement, changes?: number) => void;
 }
@@ -181,9 +183,33 @@ export class DatabaseMachine {
 		};
 	}
 
+	/** Returns a function that returns to the present data, at any time and again. Connections stay open, and notice nothing. */
+	save(): () => void {
+		const restore = this.#engine.save?.() ?? this.#unsupported();
+		const prepared = [...this.#prepared];
+		return () => {
+			restore();
+			this.#prepared.clear();
+			for (const [id, atMs] of prepared) this.#prepared.set(id, atMs);
+		};
+	}
+
+	/** See `DatabaseEngine.administer`. */
+	administer(statement: SqlStatement): readonly SqlRow[] {
+		return this.#engine.administer?.(statement) ?? this.#unsupported();
+	}
+
 	/** Frees the memory. */
 	close(): void {
 		this.#engine.close();
+	}
+
+	#unsupported(): never {
+		throw new TypeError(`${this.name} does not run PostgreSQL.`);
+	}
+
+	#took(ms: number): number {
+		return this.#options.isInstant ? 0 : ms;
 	}
 
 	#start(): void {
@@ -335,7 +361,7 @@ export class DatabaseMachine {
 			return;
 		}
 		this.#options.kernel.note(this.name, 'sql', sql, () => truncated(sql.trim(), BRIEF_LENGTH));
-		session.result({ type: 'result', result }, 0, STATEMENT_MS);
+		session.result({ type: 'result', result }, 0, this.#took(STATEMENT_MS));
 	}
 
 	/** Calls `perform` within the session's transaction, after no other session blocks it. */
@@ -407,7 +433,7 @@ export class DatabaseMachine {
 		this.#whenFree(session, () => {
 			if (this.#prepared.delete(id)) this.#engine.decide(id, outcome);
 			for (const result of [...this.#locked]) result();
-			session.busy = this.#after(COMMIT_MS, () => session.result(done));
+			session.busy = this.#after(this.#took(COMMIT_MS), () => session.result(done));
 		});
 	}
 
@@ -485,14 +511,16 @@ export class DatabaseMachine {
 			}
 		}
 		if (session.uncontestedAtMs === this.#options.kernel.nowMs)
-			this.#confirm(session, this.#tryCommit(session, open, preparedAs), COMMIT_MS);
+			this.#confirm(session, this.#tryCommit(session, open, preparedAs), this.#took(COMMIT_MS));
 		else this.#commitAfterSync(session, preparedAs);
 	};
 
 	#commitAfterSync(session: Session, preparedAs: string | undefined): void {
 		const perform: Perform<undefined> = (_, open) =>
 			this.#confirm(session, this.#tryCommit(session, open, preparedAs), 0);
-		session.busy = this.#after(COMMIT_MS, () => this.#continue(session, perform, undefined));
+		session.busy = this.#after(this.#took(COMMIT_MS), () =>
+			this.#continue(session, perform, undefined),
+		);
 	}
 
 	/** Sends the reply to a COMMIT. */
@@ -559,7 +587,7 @@ export class DatabaseMachine {
 	/** Sends the reply to a statement. @param length That of its rows as text. */
 	#respond(session: Session, reply: DatabaseReply, length = 0): void {
 		const rows = reply.type === 'result' ? reply.result.rows.length : 0;
-		session.result(reply, length, STATEMENT_MS + ROW_MS * rows);
+		session.result(reply, length, this.#took(STATEMENT_MS + ROW_MS * rows));
 		if (!session.isWatched) this.#watchSilence(session, SILENCE_LIMIT_MS);
 	}
 

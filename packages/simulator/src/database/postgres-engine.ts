@@ -169,6 +169,22 @@ export class PostgresEngine implements DatabaseEngine {
 
 	restart(): void {}
 
+	save(): () => void {
+		this.#leave();
+		const restore = this.#server.saveState();
+		return () => {
+			this.#leave();
+			restore();
+			this.#sequences.forget();
+			this.#catalogue.forget();
+		};
+	}
+
+	administer(statement: SqlStatement): readonly SqlRow[] {
+		this.#startAlone(0);
+		return this.#sequences.unwatched(() => this.#server.execute(statement).result.rows);
+	}
+
 	close(): void {}
 
 	#setUp(): void {

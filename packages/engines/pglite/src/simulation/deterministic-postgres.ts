@@ -21,7 +21,7 @@ import { type Backend, takeBackend } from './backend.ts';
 import { clusterInMemory } from './cluster-in-memory.ts';
 import { findGenerators } from './generators.ts';
 import { Sandbox } from './sandbox.ts';
-import { copyOnWrite, takeSnapshot } from './snapshot.ts';
+import { copyOnWrite, Snapshots } from './snapshot.ts';
 import { SynchronousSession } from './synchronous-session.ts';
 import { type Template, TemplateDraft } from './template.ts';
 
@@ -31,7 +31,7 @@ const START_SETTINGS = {
 	max_connections: 10,
 };
 
-/** Libraries of the server that statements often need: PL/pgSQL and full-text search. See `Sandbox.hasNewLibrary`. */
+/** Libraries of the server that statements often need: PL/pgSQL and full-text search. See `Sandbox.newLibraries`. */
 const LOAD_LIBRARIES = `load 'plpgsql'; load 'dict_snowball'`;
 
 /** The result of a statement. */
@@ -62,6 +62,8 @@ export class DeterministicPostgres {
 	/** Only the last one, because it is as large as the server. */
 	#template: Template | undefined;
 	#draft: TemplateDraft | undefined;
+	/** Those of `saveState` since the last reset. */
+	#states: Snapshots | undefined;
 
 	/** @throws {FlotillaError} `FLOTILLA_CONFIGURATION`: PGlite lacks one of the extensions. */
 	static async start(extensions: readonly string[]): Promise<DeterministicPostgres> {
@@ -169,13 +171,35 @@ export class DeterministicPostgres {
 		this.#template = undefined;
 	}
 
+	/**
+	 * Saves the present state, with its prepared statements. No transaction may be open.
+	 *
+	 * @returns A function that returns to it, any number of times until the next reset. It throws a `TypeError` if the
+	 * server has linked a library in between.
+	 */
+	saveState(): () => void {
+		this.#states ??= this.#newSnapshots();
+		const { newLibraries } = this.#sandbox;
+		const parts = [this.#save(this.#states), this.#session.save()];
+		return () => {
+			if (this.#sandbox.newLibraries !== newLibraries) {
+				throw new TypeError(
+					`A statement of '${this.#name}' has loaded a library of PostgreSQL, so PGlite cannot return to an earlier state.`,
+				);
+			}
+			for (const restore of parts) restore();
+			this.#crash = undefined;
+		};
+	}
+
 	/** Returns to the state after the start, or after `keepState`. Returns `false` if it cannot, and must not be used again. */
 	reset(): boolean {
-		if (this.#sandbox.hasNewLibrary) return false;
+		if (this.#sandbox.newLibraries > 0) return false;
 		this.#restore();
 		this.#crash = undefined;
 		this.#sandbox.reset();
 		this.#draft = undefined;
+		this.#states = undefined;
 		this.#session = this.#newSession();
 		this.#texts = new StatementTexts();
 		return true;
@@ -205,14 +229,16 @@ export class DeterministicPostgres {
 			return;
 		}
 		draft.catchUp();
-		if (this.#sandbox.hasNewLibrary || this.#crash !== undefined) return;
+		if (this.#sandbox.newLibraries > 0 || this.#crash !== undefined) return;
 		this.#template = { nowMs: draft.nowMs, exchanges: draft.exchanges, restore: this.#save() };
 	}
 
-	#save(): () => void {
-		const sandbox = this.#sandbox;
-		const snapshot = takeSnapshot(sandbox.runtime, sandbox.exports);
-		const parts = [snapshot, sandbox.save(), this.#lockWaits.save()];
+	#newSnapshots(): Snapshots {
+		return new Snapshots(this.#sandbox.runtime, this.#sandbox.exports);
+	}
+
+	#save(snapshots = this.#newSnapshots()): () => void {
+		const parts = [snapshots.take(), this.#sandbox.save(), this.#lockWaits.save()];
 		return () => {
 			for (const restore of parts) restore();
 		};

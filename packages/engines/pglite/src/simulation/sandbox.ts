@@ -14,8 +14,8 @@ const HAS_MEMORY_OFFSET = 8;
 export class Sandbox {
 	/** The source of `/dev/urandom`. */
 	uint32: () => number = () => 1;
-	/** Whether a library was linked since `reset`. The linker would not notice that a snapshot has removed its data. */
-	hasNewLibrary = false;
+	/** The number of libraries that were linked since `reset`. The linker would not notice that a snapshot has removed their data. */
+	newLibraries = 0;
 	#nowMs = Date.UTC(2020, 0, 1);
 	#monotonicReads = 0;
 	#runtime: Runtime | undefined;
@@ -45,7 +45,7 @@ export class Sandbox {
 
 	/** Forgets all that has happened since the state of the snapshot. */
 	reset(): void {
-		this.hasNewLibrary = false;
+		this.newLibraries = 0;
 		this.#reopeners = [];
 	}
 
@@ -57,6 +57,7 @@ export class Sandbox {
 		const reopeners = this.#reopeners;
 		return () => {
 			for (const reopen of reopeners) reopen();
+			this.#reopeners = reopeners;
 		};
 	}
 
@@ -86,7 +87,7 @@ export class Sandbox {
 			_dlopen_js: (handle: number) => {
 				const result = openLibrary(handle);
 				// The libraries of extensions were linked at the start, and get no memory now.
-				this.hasNewLibrary ||= this.runtime.HEAPU8[handle + HAS_MEMORY_OFFSET] === 1;
+				if (this.runtime.HEAPU8[handle + HAS_MEMORY_OFFSET] === 1) this.newLibraries++;
 				if (result) this.#reopeners = [...this.#reopeners, () => openLibrary(handle)];
 				return result;
 			},

@@ -47,7 +47,7 @@ export class SynchronousSession {
 	isInTransaction = false;
 	readonly #backend: Backend;
 	/** By text. Caching by template would let the history of the thread decide about plans, and so about row order. */
-	readonly #prepared = new Map<string, Prepared>();
+	#prepared = new Map<string, Prepared>();
 	#names = 0;
 
 	constructor(backend: Backend) {
@@ -72,6 +72,16 @@ export class SynchronousSession {
 	/** Prepares all statements again, because their tables may have changed. */
 	forgetStatements(): void {
 		this.#prepared.clear();
+	}
+
+	/** Returns a function to call after the server has returned to its current state, in which no transaction is open. */
+	save(): () => void {
+		const [prepared, names] = [new Map(this.#prepared), this.#names];
+		return () => {
+			this.#prepared = new Map(prepared);
+			this.#names = names;
+			this.isInTransaction = false;
+		};
 	}
 
 	#prepare({ text, declaredTypes }: PostgresStatement): Prepared {

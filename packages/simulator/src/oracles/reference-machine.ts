@@ -3,7 +3,18 @@ import type { HandlerRun } from '../recording/records.ts';
 import type { PlannedCall } from '../workload/callers.ts';
 
 /** The content of all databases, by service. Only the machine reads it. */
-export type Images = ReadonlyMap<string, Uint8Array>;
+export type Images = ReadonlyMap<string, Image>;
+
+/** Gives a database its saved content again. */
+export type Image = () => void;
+
+/** A table as the catalogue of its engine lists it. */
+export interface StoredTable {
+	/** With its schema, unless that is on the search path. */
+	readonly name: string;
+	/** Returns the committed rows by their primary key as a JSON array, or else by a number that an update keeps. */
+	read(): ReadonlyMap<string, SqlRow>;
+}
 
 /** How the next process starts. */
 export interface Restart {
@@ -29,9 +40,12 @@ export interface MachineHooks {
 export interface ReferenceMachine {
 	/** The services that have a database. */
 	readonly services: readonly string[];
-	/** The number of simulated events so far: a measure of effort that is the same on every computer. */
+	/** The number of simulated events so far, weighted by the engine: a measure of effort that is the same on every computer. */
 	readonly events: number;
 	hooks: MachineHooks | undefined;
+	/** The tables of the app and of the platform, by name. */
+	tablesOf(service: string): readonly StoredTable[];
+	/** Reads the committed state. The query must fit both dialects. */
 	rows(service: string, sql: string): readonly SqlRow[];
 	onCommit(service: string, listener: () => void): void;
 	images(): Images;
@@ -40,7 +54,7 @@ export interface ReferenceMachine {
 	 * process keeps its memory, and may then serve only queries. No listener of `onCommit` is called.
 	 */
 	replace(images: Images): void;
-	/** Ends the process as a crash does, and waits until its successor is ready. */
+	/** Ends the process as a crash does, lets its leases expire, and waits until its successor is ready. */
 	restart(restart: Restart): Promise<void>;
 	/** Lets the process run no further event. */
 	freeze(): void;

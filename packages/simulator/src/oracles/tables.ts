@@ -1,7 +1,7 @@
 import type { SqlRow } from 'flotilla/engine';
 import { textOf } from '../recording/recording.ts';
 import { withoutVersion } from '../workload/script/script.ts';
-import type { ReferenceMachine } from './reference-machine.ts';
+import type { ReferenceMachine, StoredTable } from './reference-machine.ts';
 
 /** The rows of the app, by `SERVICE.TABLE` and by their primary key. Equal tables are often the same object. */
 export type Rows = ReadonlyMap<string, ReadonlyMap<string, SqlRow>>;
@@ -31,21 +31,14 @@ export interface Content {
 	readonly hasOpenWork: boolean;
 }
 
-interface Table {
-	readonly name: string;
-	readonly query: string;
-	/** Without any, the query returns the `ROW_ID`. */
-	readonly keyColumns: readonly string[];
+interface Catalog {
+	readonly tables: readonly StoredTable[];
+	/** The queries of `WORK`. */
+	readonly work: readonly string[];
 }
 
-const ROW_ID = 'flotilla_row';
-
 /** The only table of the platform that holds data of the app. */
-const AGGREGATES: Table = {
-	name: 'aggregates',
-	query: 'select stream, version, event, data from flotilla_log where stream is not null',
-	keyColumns: ['stream', 'version'],
-};
+const AGGREGATES = 'select stream, version, event, data from flotilla_log where stream is not null';
 
 /** For each table with work: the command of each piece, and its time unless it is in progress. */
 const WORK: Readonly<Record<string, string>> = {
@@ -61,7 +54,7 @@ const NEVER_MS = Date.UTC(2100, 0);
 /** Reads what the databases hold. It looks at no statement, and reads a database again only after a commit. */
 export class Tables {
 	readonly #machine: ReferenceMachine;
-	readonly #catalogs = new Map<string, { tables: readonly Table[]; work: readonly string[] }>();
+	readonly #catalogs = new Map<string, Catalog>();
 	#known = new Map<string, Content>();
 
 	constructor(machine: ReferenceMachine) {
@@ -93,12 +86,8 @@ export class Tables {
 		);
 		const pieces = work.flatMap((query) => this.#machine.rows(service, query));
 		const timed = pieces.filter(({ due_ms }) => due_ms !== null);
-		const rowsOf = ({ query, keyColumns }: Table) =>
-			this.#machine.rows(service, query).map(({ [ROW_ID]: id, ...row }) => {
-				return [textOf(id ?? keyColumns.map((column) => row[column])), row] as const;
-			});
 		return {
-			rows: new Map(tables.map((table) => [`${service}.${table.name}`, new Map(rowsOf(table))])),
+			rows: new Map(tables.map((table) => [`${service}.${table.name}`, table.read()])),
 			timers: timed
 				.map((row) => ({
 					command: withoutVersion(String(row.operation)),
@@ -109,20 +98,18 @@ export class Tables {
 		};
 	}
 
-	#catalogOf(service: string): { tables: readonly Table[]; work: readonly string[] } {
-		const namesOf = (query: string): readonly string[] =>
-			this.#machine.rows(service, query).map(({ name }) => String(name));
-		const names = namesOf("select name from pragma_table_list where type = 'table' order by name");
-		const own = names.filter((name) => !/^(?:flotilla|sqlite)_/.test(name));
-		const tables = own.map((name): Table => {
-			const keyColumns = namesOf(
-				`select name from pragma_table_info('${name.replaceAll("'", "''")}') where pk > 0`,
+	#catalogOf(service: string): Catalog {
+		const all = this.#machine.tablesOf(service);
+		const names = all.map(({ name }) => name);
+		const tables = all.filter(({ name }) => !name.startsWith('flotilla_'));
+		const read = (): ReadonlyMap<string, SqlRow> =>
+			new Map(
+				this.#machine
+					.rows(service, AGGREGATES)
+					.map((row) => [textOf([row.stream, row.version]), { ...row }]),
 			);
-			const columns = keyColumns.length > 0 ? '*' : `rowid as ${ROW_ID}, *`;
-			return { name, keyColumns, query: `select ${columns} from "${name.replaceAll('"', '""')}"` };
-		});
 		return {
-			tables: names.includes('flotilla_log') ? [...tables, AGGREGATES] : tables,
+			tables: names.includes('flotilla_log') ? [...tables, { name: 'aggregates', read }] : tables,
 			work: names.flatMap((name) => (Object.hasOwn(WORK, name) ? (WORK[name] as string) : [])),
 		};
 	}

@@ -19,7 +19,7 @@ import { borrowServers } from './postgres-servers.ts';
 import type { Report } from './report.ts';
 import { versionsOf } from './rollout.ts';
 import { SimulatedWorld } from './simulated-world.ts';
-import { referenceOptionsOf, requireRestorable } from './single-process.ts';
+import { referenceOptionsOf } from './single-process.ts';
 import { startingPointOf } from './starting-point.ts';
 
 /** Runs a seed: prepares a world, drives it to its end, and returns the report; `undefined` if it was interrupted. */
@@ -36,7 +36,6 @@ export async function runOnce(
 	const [inspected] = versions;
 	checkInstances(inspected, options);
 	checkFocus(inspected, options);
-	if (options.oracles) requireRestorable(inspected);
 	using loans = new DisposableStack();
 	const startingPoint = await startingPointOf(versions, options);
 	const postgres = startingPoint?.servers ?? (await borrowServers(versions, options, loans));

@@ -41,6 +41,8 @@ export interface SimulatedHardwareOptions {
 	readonly embedded: boolean;
 	/** These databases are never embedded. */
 	readonly postgres: PostgresServers;
+	/** See `DatabaseMachineOptions.isInstant`. */
+	readonly hasInstantServers: boolean;
 	/** The initial content of the other ones, and the journals of CRDTs. */
 	readonly restored: RestoredFiles | undefined;
 	/** Whether embedded databases of one name are copies of each other. */
@@ -166,6 +168,7 @@ export class SimulatedHardware {
 			kernel,
 			network,
 			service,
+			isInstant: this.#options.hasInstantServers,
 			openEngine: (surroundings) =>
 				ofPostgres === undefined
 					? new SqliteEngine(surroundings, restored?.images.get(service))
@@ -206,6 +209,11 @@ export class SimulatedHardware {
 	copiesOf(service: string): Copies {
 		this.#embedded(service);
 		return new Copies(service, this.#storages);
+	}
+
+	/** Returns the machine of a database, unless it is embedded. */
+	serverOf(service: string): DatabaseMachine | undefined {
+		return this.#servers.get(service);
 	}
 
 	embeddedFile(machine: string, service: string): SimulatedSqlite {

@@ -210,6 +210,7 @@ export class SimulatedWorld implements World {
 			embedded,
 			replicated,
 			postgres: parts.postgres,
+			hasInstantServers: options.oracles !== undefined,
 			restored: parts.startingPoint,
 			fail: (process, how) => this.#machines.fail(process, how),
 			onHandlerError: (process, handler, error) => this.#checkHandler(process, handler, error),
@@ -269,6 +270,7 @@ export class SimulatedWorld implements World {
 			services,
 			machines: this.#machines,
 			hardware: this.#hardware,
+			network: this.#network,
 			fleet: () => this.#fleets.get(name) as Fleet,
 			sleep: (ms) => this.sleep(ms),
 		});

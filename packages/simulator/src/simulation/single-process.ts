@@ -1,18 +1,23 @@
-import type { App } from 'flotilla';
 import type { Host, SqlRow } from 'flotilla/engine';
 import type { Fleet } from 'flotilla/run';
 import { type Kernel, runAs, runOutside } from '../kernel/kernel.ts';
 import type { MachineProcess } from '../kernel/process.ts';
 import type { FleetOfMachines } from '../machine/fleet-of-machines.ts';
+import type { SimulatedNetwork } from '../network/simulated-network.ts';
 import type {
+	Image,
 	Images,
 	MachineHooks,
 	ReferenceMachine,
 	Restart,
+	StoredTable,
 } from '../oracles/reference-machine.ts';
 import type { PlannedCall } from '../workload/callers.ts';
 import type { SimulateOptions } from './options.ts';
+import { PostgresReference } from './postgres-reference.ts';
+import type { ReferenceDatabase } from './reference-database.ts';
 import type { SimulatedHardware } from './simulated-hardware.ts';
+import { SqliteReference } from './sqlite-reference.ts';
 
 export interface SingleProcessParts {
 	readonly kernel: Kernel;
@@ -20,6 +25,7 @@ export interface SingleProcessParts {
 	readonly services: readonly string[];
 	readonly machines: FleetOfMachines;
 	readonly hardware: SimulatedHardware;
+	readonly network: SimulatedNetwork;
 	readonly fleet: () => Fleet;
 	readonly sleep: (ms: number) => Promise<void>;
 }
@@ -29,6 +35,8 @@ type Methods = Readonly<Record<string, (input: unknown, options: object) => Prom
 const POLL_EVERY_MS = 5;
 const START_WITHIN_MS = 60_000;
 const FOREVER_MS = 86_400_000;
+/** An event takes more than twice the CPU time if PGlite runs the statements. */
+const POSTGRES_EVENT_WEIGHT = 2;
 
 /** Returns the options of a run for the oracles: the app in one process, and no faults but those of the schedules. */
 export function referenceOptionsOf(options: SimulateOptions): SimulateOptions {
@@ -36,15 +44,6 @@ export function referenceOptionsOf(options: SimulateOptions): SimulateOptions {
 	const entries = Math.max(options.entries ?? 0, options.oracles === 'search' ? 0 : 1);
 	const quiet = { faults: 'none', rerunTransactions: 0, warnings: false } as const;
 	return { ...others, ...quiet, entries, instances: 'one process' };
-}
-
-/** @throws {TypeError} A database of the app cannot be saved as an image. */
-export function requireRestorable({ services }: App): void {
-	const { contract } = services.find(({ database }) => database?.dialect === 'postgres') ?? {};
-	if (contract === undefined) return;
-	throw new TypeError(
-		`'${contract.name}' declares the dialect 'postgres', and the oracles can restore only SQLite.`,
-	);
 }
 
 /** The only instance of a simulated world, as the machine of a reference run. */
@@ -55,23 +54,28 @@ export class SingleProcess implements ReferenceMachine {
 	rerunsTransactions = false;
 
 	readonly #parts: SingleProcessParts;
+	readonly #databases: ReadonlyMap<string, ReferenceDatabase>;
+	readonly #eventWeight: number;
 	#listeners: ((message: string) => void)[] = [];
 	/** The images of the databases that have had no commit since. */
-	#images = new Map<string, Uint8Array>();
+	readonly #images = new Map<string, Image>();
 
 	constructor(parts: SingleProcessParts) {
 		this.#parts = parts;
 		this.services = parts.services;
+		this.#databases = new Map(this.services.map((service) => [service, this.#open(service)]));
+		const hasPostgres = this.services.some((service) => parts.hardware.serverOf(service));
+		this.#eventWeight = hasPostgres ? POSTGRES_EVENT_WEIGHT : 1;
 		parts.hardware.beforeDelivery = (subscriber, { event, context }) =>
 			this.hooks?.beforeDelivery(`${subscriber} on ${event}`, context);
 		for (const service of this.services) this.onCommit(service, () => this.#images.delete(service));
 	}
 
 	get events(): number {
-		return this.#parts.kernel.trace.count;
+		return this.#parts.kernel.trace.count * this.#eventWeight;
 	}
 
-	/** Takes the host of each new process. An embedded database would never call the listeners for notifications. */
+	/** Takes the host of each new process. No other process exists that could call the listeners for notifications. */
 	watched(host: Host): Host {
 		const { databases } = host;
 		const open = databases.open.bind(databases);
@@ -82,27 +86,30 @@ export class SingleProcess implements ReferenceMachine {
 		return host;
 	}
 
+	tablesOf(service: string): readonly StoredTable[] {
+		return runOutside(() => this.#databaseOf(service).tables());
+	}
+
 	rows(service: string, sql: string): readonly SqlRow[] {
-		return this.#fileOf(service).committedRows(sql);
+		return this.#databaseOf(service).rows(sql);
 	}
 
 	onCommit(service: string, listener: () => void): void {
-		this.#fileOf(service).onCommit(listener);
+		this.#databaseOf(service).onCommit(listener);
 	}
 
 	images(): Images {
-		for (const service of this.services)
-			this.#images.getOrInsertComputed(service, () => this.#fileOf(service).serialize());
+		for (const [service, database] of this.#databases)
+			this.#images.getOrInsertComputed(service, () => runOutside(() => database.save()));
 		return new Map(this.#images);
 	}
 
 	replace(images: Images): void {
-		runOutside(() => {
-			for (const [service, image] of images) {
-				if (this.#images.get(service) !== image) this.#fileOf(service).replace(image);
-				this.#images.set(service, image);
-			}
-		});
+		for (const [service, image] of images) {
+			const { changesWithoutCommit } = this.#databaseOf(service);
+			if (changesWithoutCommit || this.#images.get(service) !== image) runOutside(image);
+			this.#images.set(service, image);
+		}
 	}
 
 	async restart({ images, idGapOf, rerunsTransactions = false }: Restart): Promise<void> {
@@ -110,13 +117,13 @@ export class SingleProcess implements ReferenceMachine {
 		machines.crash(name, 'crash');
 		this.#listeners = [];
 		this.rerunsTransactions = rerunsTransactions;
-		runOutside(() => {
-			for (const [service, image] of images ?? []) {
-				if (this.#images.get(service) !== image) this.#fileOf(service).returnTo(image);
-				this.#images.set(service, image);
-			}
-			if (idGapOf !== undefined) this.#skipIds(idGapOf);
-		});
+		if (images !== undefined) this.replace(images);
+		let index = 0;
+		for (const [service, database] of this.#databases) {
+			runOutside(() => database.forgetProcess());
+			if (idGapOf === undefined) continue;
+			if (runOutside(() => database.skipIds(() => idGapOf(index++)))) this.#images.delete(service);
+		}
 		machines.restart(name);
 		for (let ms = 0; !machines.machine(name).ready; ms += POLL_EVERY_MS) {
 			if (ms > START_WITHIN_MS)
@@ -154,28 +161,15 @@ export class SingleProcess implements ReferenceMachine {
 		return this.#parts.machines.machine(this.#parts.name).process as MachineProcess;
 	}
 
-	#fileOf(service: string) {
-		return this.#parts.hardware.embeddedFile(this.#parts.name, service);
+	#databaseOf(service: string): ReferenceDatabase {
+		return this.#databases.get(service) as ReferenceDatabase;
 	}
 
-	#skipIds(gapOf: (index: number) => number): void {
-		let index = 0;
-		for (const service of this.services) {
-			const tables = this.rows(
-				service,
-				"select name from sqlite_schema where type = 'table' and sql like '%autoincrement%' and name not like 'flotilla%'",
-			);
-			if (tables.length === 0) continue;
-			const connection = this.#fileOf(service).connect();
-			for (const table of tables) {
-				const values = [BigInt(gapOf(index++)), String(table.name)];
-				if (
-					connection
-						.prepare('update sqlite_sequence set seq = seq + ? where name = ?')
-						.run(values) === 0
-				)
-					connection.prepare('insert into sqlite_sequence (seq, name) values (?, ?)').run(values);
-			}
-		}
+	#open(service: string): ReferenceDatabase {
+		const { hardware, network, name } = this.#parts;
+		const server = hardware.serverOf(service);
+		if (server === undefined) return new SqliteReference(hardware.embeddedFile(name, service));
+		network.setDistance(name, server.name, 0);
+		return new PostgresReference(server);
 	}
 }

@@ -43,48 +43,6 @@ const withInspection: Edit = [
 	'(t) => { t.enqueue.self.inspect({ berthId }, { delayMs: 2_592_000_000 }); return hold(t, berthId, id); });',
 ];
 
-test('a compensation that does not free the row of its step gets a warning', async () => {
-	assert.deepEqual(namesOf(await run(staying('book'))), []);
-	const bug: Edit = [
-		"await free(t, berthId);\n\t\t\t\t\t\tawait end(t, id, 'failed');",
-		"await end(t, id, 'failed');",
-	];
-	assert.deepEqual(namesOf(await run(staying('book'), [bug])), [
-		"the compensation of 'hold' in berths@1/book is incomplete",
-	]);
-});
-
-test('a row that a foreign key frees, or that only notes its last stay, needs no compensation', async () => {
-	const noFreeing: Edit = [
-		"await free(t, berthId);\n\t\t\t\t\t\tawait end(t, id, 'failed');",
-		'UNDO',
-	];
-	const namesWith = async (undo: string, ...edits: Edit[]) =>
-		namesOf(
-			await run(staying('book'), [
-				["status = 'reserved', ", ''],
-				noFreeing,
-				['UNDO', undo],
-				...edits,
-			]),
-		);
-	const deleting = 'await t.run`delete from stays where id = ${id}`;';
-	const foreignKey: Edit[] = [
-		['create table stays (id text primary key, status text not null);', ''],
-		[
-			'create table berths',
-			'create table stays (id text primary key, status text not null); create table berths',
-		],
-		[
-			'stay_id text,',
-			'stay_id text references stays (id) on delete set null deferrable initially deferred,',
-		],
-	];
-	assert.equal((await namesWith(deleting)).length, 1);
-	assert.deepEqual(await namesWith(deleting, ...foreignKey), []);
-	assert.deepEqual(await namesWith(deleting, ['stay_id', 'last_stay_id']), []);
-});
-
 test('a random id that a step has returned is no problem, unless a later step takes it from a variable', async () => {
 	const random: Edit = ['const stayId = commandId;', 'const stayId = crypto.randomUUID();'];
 	const fromVariable: Edit = ["end(t, stay.id, 'booked')", "end(t, stayId, 'booked')"];
@@ -93,35 +51,6 @@ test('a random id that a step has returned is no problem, unless a later step ta
 	assert.deepEqual(namesOf(await run(staying('book'), [random, sleeping])), []);
 	const names = namesOf(await run(staying('book'), [random, sleeping, fromVariable]));
 	assert.ok(names.includes('berths@1/book draws an id outside of a step'), names.join());
-});
-
-test('a tombstone that an earlier event has left makes the order harmless', async () => {
-	const slowArrival: Edit = [
-		'const ban = await',
-		"if (Date.now() < globalThis.arrivesAtMs) throw new Error('not yet'); const ban = await",
-	];
-	const delayed: Edit = [
-		'tx((t) => t.emit.arrived(',
-		'tx((t) => (globalThis.arrivesAtMs = Date.now() + 500) && t.emit.arrived(',
-	];
-	const calls: Calls = async (world) => {
-		const client = clientOf(world);
-		await client.ban({ boatId: 'boat-1' });
-		await client.arrive({ boatId: 'boat-1' });
-		await client.ban({ boatId: 'boat-1' });
-	};
-	const namesWith = async (...edits: Edit[]) =>
-		namesOf(await run(calls, [slowArrival, delayed, ...edits], { expectedErrors: ['not yet'] }));
-	assert.deepEqual(await namesWith(), []);
-	assert.deepEqual(
-		await namesWith(['await t.first(Id)`select id from bans where id = ${boatId}`', 'false']),
-		['berths on berths@1/banned seems to rely on the order'],
-	);
-	// A row that is only made sure of says nothing about the boat.
-	assert.deepEqual(
-		await namesWith(['insert into bans values (${boatId})', "insert into bans values (${'all'})"]),
-		['berths on berths@1/banned seems to rely on the order'],
-	);
 });
 
 describe('whenIdle', () => {

@@ -54,132 +54,19 @@ describe('a compensation of a debit', () => {
 		const credit = world.sleep(500).then(() => cards.credit({ ...five, amount: 7 }));
 		await Promise.all([cards.try.change(five), credit]);
 	};
-	const bodiesWith = (undo: string, step = subtract) => ({
+	const bodiesWith = (undo: string) => ({
 		credit: inTx(add),
 		change: `return saga(async (s) => {
 			const compensate = async (left, t) => { const balance = left.balance + amount; ${undo} };
-			await s.tx('debit', async (t) => { ${step} return ${select} }, { compensate });
+			await s.tx('debit', async (t) => { ${subtract} return ${select} }, { compensate });
 			await s.step('send', () => new Promise((resolve) => setTimeout(resolve, 1_000)));
 			throw errors.conflict({ id });
 		});`,
-	});
-	const pinned = sql(
-		'update cards set balance = :balance where id = :id and balance = :left.balance',
-	);
-
-	testCases((undo) => run(calls, bodiesWith(undo)), {
-		warning: "the compensation of 'debit' in cards@1/change changes nothing",
-		lines: /no change .*\nTo add or return an amount/,
-		bugs: {
-			'a refund that expects the balance of its step': pinned,
-			'a refund in SQL that keeps that condition': sql(
-				'update cards set balance = balance + :amount where id = :id and balance = :left.balance',
-			),
-		},
-		idioms: {
-			'a refund in SQL': add,
-			'a refund in SQL after a conflict': `const { changes } = ${pinned} if (!changes) ${add}`,
-		},
-	});
-
-	test('the story of a dropped refund has the write that came between', async () => {
-		const [story = []] = Object.values((await run(calls, bodiesWith(pinned))).stories);
-		assert.ok(story.some(({ text }) => text.includes('balance + 7')));
-	});
-
-	test('a serial number that is returned only if it is still the last is no problem', async () => {
-		const next = sql('update cards set balance = balance + 1 where id = :id');
-		const undo = sql(
-			'update cards set balance = balance - 1 where id = :id and balance = :left.balance',
-		);
-		assert.deepEqual(namesOf(await run(calls, bodiesWith(undo, next))), []);
 	});
 
 	test('an old balance is not to be fixed by a condition, which would drop the refund', async () => {
 		const { warnings } = await run(calls, bodiesWith(assign));
 		assert.match(warnings[0]?.message ?? '', /overwritten .*\nTo add or return an amount/);
-	});
-});
-
-describe('a read whose row others change', () => {
-	const change = `const balance = (await load(id)).balance - amount;
-		await new Promise((resolve) => setTimeout(resolve, 1_000));
-		${inTx(assign)}`;
-	const warningsAfter = async (...amounts: readonly number[]) => {
-		const calls: Calls = async (world) => {
-			const slow = world.client(Cards).change(five);
-			await world.sleep(200);
-			for (const amount of amounts) await world.client(Cards).credit({ ...five, amount });
-			await slow;
-		};
-		return namesOf(await run(calls, { change, credit: inTx(add) }));
-	};
-
-	test('is no race if its result is the same again', async () =>
-		assert.deepEqual(await warningsAfter(3, -3), []));
-
-	test('is a race if its result then changes once more', async () =>
-		assert.deepEqual(await warningsAfter(3, -3, 4), ['suspected race in cards@1/change']));
-});
-
-describe('a race between two calls of a handler', () => {
-	const race = () =>
-		run(
-			(world) =>
-				Promise.all([5, 7].map((amount) => world.client(Cards).change({ ...five, amount }))),
-			{
-				credit: inTx(`const balance = amount; ${assign}`),
-				change: `
-				const { balance } = await call.cards.get({ id });
-				await new Promise((resolve) => setTimeout(resolve, 100 * amount));
-				await call.cards.credit({ id, amount: balance + amount });
-				return tx(() => {});`,
-			},
-		);
-
-	test('points to the caller, because the query and the command are correct', async () => {
-		const { message, place } = (await race()).warnings[0] ?? assert.fail('It is clean.');
-		assert.ok(message.includes(`called  ${place}  const { balance } = await call`), message);
-		assert.match(message, /called .*cards\.credit.*\n +written .*one command/s);
-	});
-});
-
-describe('a number that changes after its saga has written elsewhere', () => {
-	const calls: Calls = async (world) => {
-		// From a workload on, the checks watch which columns a handler uses.
-		await world.runWorkload({ calls: 1, exclude: ['cards.get'] });
-		const slow = world.client(Cards).change(five);
-		await world.sleep(500);
-		await world.client(Cards).credit({ ...five, amount: 7 });
-		await slow;
-	};
-	const note = add.replace('cards', 'wallets');
-	const step = (name: string, code: string) => `await s.tx('${name}', async (t) => { ${code} });`;
-	const send = "await s.step('send', () => new Promise((resolve) => setTimeout(resolve, 1_000)));";
-	const start = `let card = ${step('read', `return ${select}`)} ${step('note', note)} ${send}`;
-	const book = (code: string) => step('book', `const balance = card.balance - amount; ${code}`);
-	const runWith = (steps: string) =>
-		run(calls, { credit: inTx(add), change: `return saga(async (s) => { ${steps} });` });
-
-	testCases(runWith, {
-		warning: 'suspected race in cards@1/change',
-		lines: /read .*select.*\n +changed .*\n +written .*set balance/s,
-		bugs: {
-			'a debit from the old balance': start + book(assign),
-			'a debit after a step that reads and writes': `const card = ${step('read', `${note} return ${select}`)} ${send} ${book(assign)}`,
-			'a debit from a row without a schema':
-				start.replace('one(Card)', 'one(z.any())') + book(assign),
-			'a payout that empties the card':
-				start + book(sql('update cards set balance = 0 where id = :id')),
-		},
-		idioms: {
-			'a debit in SQL': start + book(subtract),
-			'a write to another row': start + book(`id = 'c-2'; ${assign}`),
-			'a write of the input': start + step('set', `const balance = amount; ${assign}`),
-			'a second query in the writing step':
-				start + step('book', `card = ${select} const balance = card.balance - amount; ${assign}`),
-			'another query in a step between': `${start} void card.balance; card = ${step('again', `return ${select.replace('*', 'balance, version')}`)} ${book(assign)}`,
-		},
 	});
 });
 

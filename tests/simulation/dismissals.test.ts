@@ -17,8 +17,6 @@ interface Mistake {
 const add = (table: string) =>
 	sql(`update ${table} set balance = balance + :amount where id = :id`);
 const post = (path: string) => `fetch('https://bank.test/${path}', { method: 'POST' })`;
-const wait = 'await new Promise((resolve) => setTimeout(resolve, 200));';
-
 const mistakes: Readonly<Record<string, Mistake>> = {
 	'a step without a compensation': {
 		check: 'partial-effect',
@@ -43,12 +41,6 @@ const mistakes: Readonly<Record<string, Mistake>> = {
 		command: 'credit',
 		line: add,
 		handler: inTx,
-	},
-	'a read before the transaction': {
-		check: 'lost-update',
-		line: (table) =>
-			`(await environment.read((t) => t.one(Card)\`select * from ${table} where id = \${id}\`)).balance;`,
-		handler: (lines) => lines + wait + inTx(add('cards') + add('wallets')),
 	},
 };
 
@@ -87,9 +79,9 @@ test('a block comment dismisses a warning too', async () => {
 		assert.deepEqual(await warningsWith(comment), [], comment);
 });
 
-test('a comment that names a check of an earlier release changes nothing', async () => {
+test('a comment that names a warning of an earlier release changes nothing', async () => {
 	const correct = sql('update cards set balance = :amount where id = :id');
-	for (const check of ['missing-event', 'missing-authorization']) {
+	for (const check of ['missing-event', 'missing-authorization', 'stale-cache', 'event-order']) {
 		const comment = `// flotilla-ignore ${check}: harmless`;
 		assert.deepEqual(namesOf(await run(calls, { credit: inTx(`${comment}\n${correct}`) })), []);
 		const both = `// flotilla-ignore repeated-effect: harmless\n${comment}`;

@@ -55,23 +55,22 @@ async function find(commands: readonly Command[], setup: Setup = {}) {
 	return assert.fail('No seed has found it.');
 }
 
+const noOverdraft = (world: World) =>
+	world.always('no overdraft', 'bank', 'select * from accounts where balance < 0');
+
 const bugs: readonly (readonly [commands: Command[], key: string, line: string, setup?: Setup])[] =
 	[
 		[
 			['withdrawAfterCheck'],
-			'warning: suspected race in bank@1/withdrawAfterCheck',
-			'const checked = await balanceOf',
+			'always: no overdraft',
+			'select * from accounts where id',
+			{ before: noOverdraft },
 		],
 		[
 			['withdrawAfterCheck'],
-			'warning: suspected race in bank@1/withdrawAfterCheck',
-			'const checked = await balanceOf',
-			{ instances: 'one process' },
-		],
-		[
-			['withdrawFromStaleBalance'],
-			'warning: suspected race in bank@1/withdrawFromStaleBalance',
-			'const left = ',
+			'always: no overdraft',
+			'select * from accounts where id',
+			{ before: noOverdraft, instances: 'one process' },
 		],
 		[
 			['depositUnlessSeen'],
@@ -100,29 +99,9 @@ const bugs: readonly (readonly [commands: Command[], key: string, line: string, 
 			"set state = 'closed'",
 		],
 		[
-			['getCached', 'deposit'],
-			'warning: bank@1/getCached responds from a stale cache',
-			'select * from accounts',
-		],
-		[
-			['withdrawWithWrongCompensation'],
-			"warning: the compensation of 'join' in bank@1/withdrawWithWrongCompensation changes nothing",
-			'delete from members',
-		],
-		[
-			['applyBeforeRecord'],
-			'warning: bank on bank@1/applied seems to rely on the order',
-			'insert into members',
-		],
-		[
 			['closeWithLaterFee'],
 			'warning: bank@1/closeWithLaterFee counts the same change twice',
 			"set state = 'closed'",
-		],
-		[
-			['withdrawAfterTwoReads'],
-			'warning: suspected race in bank@1/withdrawAfterTwoReads',
-			'select * from accounts',
 		],
 		[['freeze', 'close'], 'warning: suspected race in bank@1/thaw', "set state = 'open'"],
 		[
@@ -158,12 +137,6 @@ const bugs: readonly (readonly [commands: Command[], key: string, line: string, 
 			'balance + $',
 			{ rerunTransactions: 0.5 },
 		],
-		[
-			['rename'],
-			'warning: audit on bank@1/renamed seems to rely on the order',
-			"key: 'changeId'",
-			{ faults: ['network.*'] },
-		],
 		[['stamp'], 'always: the projection stamps equals its rebuild', 'Date.now()'],
 		[
 			['askForRate'],
@@ -173,7 +146,7 @@ const bugs: readonly (readonly [commands: Command[], key: string, line: string, 
 	];
 
 for (const [commands, key, line, setup] of bugs) {
-	test(`without a scenario${setup?.instances ? ', in one process' : ''}: ${key}`, async () => {
+	test(`a generated workload finds${setup?.instances ? ', in one process' : ''}: ${key}`, async () => {
 		const found = await find(commands, setup);
 		assert.equal(found.key, key);
 		assert.ok(found.code.includes(line), found.code);
@@ -184,7 +157,7 @@ test('correct and dismissed code is clean, and recording changes no trace', asyn
 	const commands: Command[] = [
 		'deposit',
 		'withdrawWithGuard',
-		'withdrawDismissed',
+		'withdrawIfUnchanged',
 		'withdrawInSaga',
 	];
 	for (const seed of [1, 2]) {
@@ -195,8 +168,8 @@ test('correct and dismissed code is clean, and recording changes no trace', asyn
 	assert.equal(plain.traceHash, described.traceHash);
 });
 
-test('comparing with the old value, keeping a maximum, and writing by chance are no problems', async () => {
-	const commands: Command[] = ['withdrawIfUnchanged', 'raiseBalance', 'depositByChance'];
+test('comparing with the old value, and writing by chance are no problems', async () => {
+	const commands: Command[] = ['withdrawIfUnchanged', 'depositByChance'];
 	const setup = { rerunTransactions: 0.5, workload: { calls: 120 } };
 	for (const seed of [1, 2]) assert.deepEqual(problemsOf(await run(commands, seed, setup)), []);
 });
@@ -208,8 +181,8 @@ test('using the number of changed rows, and creating rows on demand are no probl
 	assert.deepEqual(problemsOf(report), []);
 });
 
-test('a change of an unused column, a checked state and a cache that expires are no problems', async () => {
-	const commands: Command[] = ['depositIfKnown', 'closeWithFeeOnce', 'getCachedBriefly'];
+test('a checked state is no problem', async () => {
+	const commands: Command[] = ['closeWithFeeOnce'];
 	for (const seed of [1, 2])
 		assert.deepEqual(problemsOf(await run(commands, seed, { workload: { calls: 120 } })), []);
 });
@@ -217,8 +190,8 @@ test('a change of an unused column, a checked state and a cache that expires are
 test('calls are aimed at the moment between the read and the write of a job', async () => {
 	let found = 0;
 	for (let seed = 1; seed <= 24 && found < 12; seed++) {
-		const { warnings } = await run(['reportLater', 'deposit'], seed, { workload: { calls: 18 } });
-		if (warnings[0]?.name === 'suspected race in bank@1/reportIfFunded') found++;
+		const { failures } = await run(['reportLater', 'deposit'], seed, { workload: { calls: 18 } });
+		if (failures[0]?.name === 'bank@1/reportIfFunded threw RangeError') found++;
 	}
 	assert.ok(found >= 12, `in ${found} of 24 seeds`);
 });
@@ -248,10 +221,6 @@ test('users reach the end of a long process in which two parties take turns', as
 		paid.push(report.coverage.find(({ name }) => name === 'gigs@1/pay')?.count ?? 0);
 	}
 	assert.ok(paid.filter((count) => count > 0).length >= 4, `gigs paid by seed: ${paid}`);
-});
-
-test('a step that uses only the id of a row does not race with changes of its balance', async () => {
-	assert.deepEqual(problemsOf(await run(['depositInSaga'], 1)), []);
 });
 
 test('coverage keeps the steps of sagas whose journals have been deleted', async () => {
@@ -362,9 +331,7 @@ test('the last timers run before the faults end', async () => {
 });
 
 test('the story of an invariant has the writers of the offending row, and no others', async () => {
-	const before = (world: World) =>
-		world.always('no overdraft', 'bank', 'select * from accounts where balance < 0');
-	const { key, message, story } = await find(['withdrawDismissed'], { before });
+	const { key, message, story } = await find(['withdrawAfterCheck'], { before: noOverdraft });
 	assert.equal(key, 'always: no overdraft');
 	const [, id = ''] = /id: '(.+?)'/.exec(message) ?? [];
 	const statements = story.filter(({ kind }) => kind === 'statement');
@@ -441,7 +408,7 @@ test('a hint names the most frequent error, and not the last one', async () => {
 	]);
 	for (const remainder of [0, 1, 2]) {
 		const service = edited(app, [
-			['const tables = `', 'let calls = 0;\nconst tables = `'],
+			['const accounts =', 'let calls = 0;\nconst accounts ='],
 			["if (code !== 'WELCOME')", `if (++calls % 3 === ${remainder}) throw errors.rare({});\n`],
 		]);
 		const replacements = new Map([...contracts, ...service]);
@@ -458,7 +425,7 @@ test('a hint names a denial beside a more frequent error, and a crash instead of
 				['unknownCode: z.object({})', 'unknownCode: z.object({}), forbidden: z.object({})'],
 			]),
 			...edited(app, [
-				['const tables = `', 'let calls = 0;\nconst tables = `'],
+				['const accounts =', 'let calls = 0;\nconst accounts ='],
 				["if (code !== 'WELCOME')", `if (++calls % 3 === 0) ${code};\n`],
 			]),
 		]);

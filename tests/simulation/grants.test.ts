@@ -1,7 +1,7 @@
 // Bugs and commands that a blind trial with query libraries, generated ids and enums had missed.
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { type Report, simulate } from '@flotilla/simulator';
+import { type Report, type SimulateOptions, simulate } from '@flotilla/simulator';
 import { type Edit, edited } from './edited.ts';
 import { Faculty, Grants } from './grants/contracts.ts';
 import { type Calls, namesOf } from './passes/runs.ts';
@@ -47,8 +47,12 @@ describe('a workload for an app with numeric ids under any names', async () => {
 	});
 });
 
-function run(calls: Calls, edits: readonly Edit[]): Promise<Report> {
-	const options = { ...quiet, warnings: true, replacements: edited(app, edits) };
+function run(
+	calls: Calls,
+	edits: readonly Edit[],
+	more: Partial<SimulateOptions> = {},
+): Promise<Report> {
+	const options = { ...quiet, warnings: true, replacements: edited(app, edits), ...more };
 	return simulate(app, options, async (world) => {
 		for (const email of ['ada@example.com', 'grace@example.com'])
 			await world.client(Faculty, { principal }).appoint({ email });
@@ -58,122 +62,24 @@ function run(calls: Calls, edits: readonly Edit[]): Promise<Report> {
 	});
 }
 
-describe('the number after a `max`', () => {
-	const reading = 'const { last } = await repo(t).lastSerial(applicant);';
-	const early: readonly Edit[] = [
-		[reading, ''],
-		[
-			'return await tx(',
-			'const { last } = await read((t) => repo(t).lastSerial(applicant));\nreturn await tx(',
-		],
+test('a story leads to the line that returns a write without `await`', async () => {
+	const saving: Edit = [
+		'void (await read((t) => repo(t).find(grant))),',
+		`tx(async (t) => {
+			await repo(t).member(1);
+			return repo(t).saveState(grant, 'lost');
+		}),`,
 	];
-	const racing: Calls = (world) => {
+	const calls: Calls = async (world) => {
+		world.always('none is lost', 'grants', "select id from grants where state = 'lost'");
 		const grants = world.client(Grants, { principal });
-		return Promise.all([1, 2, 3].map((pages) => grants.draft({ applicant: 1, pages })));
+		const { id: grant } = await grants.draft({ applicant: 1, pages: 1 });
+		await grants.remind({ grant });
 	};
-
-	test('is stale although the transaction reads those rows again', async () => {
-		const report = await run(racing, early);
-		assert.deepEqual(namesOf(report), ['suspected race in grants@1/draft']);
-		assert.match(report.warnings[0]?.message ?? '', /written .*app\.ts:\d+ .*repo\(t\)\.add\(/);
-		assert.doesNotMatch(report.warnings[0]?.message ?? '', /new GrantRepository/);
-	});
-
-	test('is no problem if the transaction reads that column again', async () => {
-		const sharing: Edit = [
-			'Number(last) + 1',
-			`Number((await db(t).selectFrom('grants').select('serial').where('applicantId', '=', applicant)
-				.orderBy('serial', 'desc').executeTakeFirst())?.serial ?? 1)`,
-		];
-		assert.deepEqual(namesOf(await run(racing, [...early, sharing])), []);
-	});
-
-	test('is no problem if the transaction takes it from the rows that it has read', async () => {
-		const recounting: Edit = ['Number(last) + 1', 'Math.max(Number(last), earlier.length) + 1'];
-		assert.deepEqual(namesOf(await run(racing, [...early, recounting])), []);
-	});
-});
-
-describe('a row that `read` gets from a repository', () => {
-	/** Lets two calls of `remind` race, which resets a grant after a check. */
-	function raceAfter(check: string, ...edits: readonly Edit[]): Promise<Report> {
-		const handler = `{
-			${check}
-			await tx(async (t) => {
-				await repo(t).member(1);
-				return repo(t).saveState(grant, crypto.randomUUID());
-			});
-		},`;
-		const racing: Calls = async (world) => {
-			const grants = world.client(Grants, { principal });
-			const { id: grant } = await grants.draft({ applicant: 1, pages: 1 });
-			await Promise.all([1, 2, 3].map(() => grants.remind({ grant })));
-		};
-		return run(racing, [['void (await read((t) => repo(t).find(grant))),', handler], ...edits]);
-	}
-	const race = ['suspected race in grants@1/remind'];
-
-	for (const method of ['find', 'load']) {
-		test(`counts only with the columns that the handler uses, after \`${method}\``, async () => {
-			const row = `(await read((t) => repo(t).${method}(grant)))`;
-			assert.deepEqual(namesOf(await raceAfter(`if (!${row}) return;`)), []);
-			assert.deepEqual(namesOf(await raceAfter(`if (${row}?.state !== 'draft') return;`)), race);
-		});
-	}
-
-	test('counts only with those columns after an async callback, and beside an unrelated `then`', async () => {
-		const unrelated: Edit = [
-			'const migrationOf',
-			'const rates = (url) => fetch(new URL(url)).then(String); // Never .then()\nconst migrationOf',
-		];
-		for (const work of [
-			'async (t) => repo(t).find(grant)',
-			'async (t) => await repo(t).load(grant)',
-		])
-			assert.deepEqual(
-				namesOf(await raceAfter(`if (!(await read(${work}))) return;`, unrelated)),
-				[],
-			);
-	});
-
-	test('counts with all columns if other code may have checked it', async () => {
-		for (const work of [
-			'(t) => repo(t).loadDraft(grant)',
-			'(t) => repo(t).pickDraft(grant)',
-			'(t) => repo(t).checkDraft(grant)',
-			'async (t) => Boolean(await repo(t).loadDraft(grant))',
-			"(t) => repo(t).find(grant).then((row) => row?.state === 'draft' && row)",
-			"async (t) => { const row = await repo(t).find(grant); return row?.state === 'draft' && row; }",
-		])
-			assert.deepEqual(namesOf(await raceAfter(`if (!(await read(${work}))) return;`)), race, work);
-	});
-
-	test('counts with all columns if a helper may have checked it in `then`', async () => {
-		const helper: Edit = [
-			'const migrationOf',
-			"const draft = (t, id) => repo(t).find(id).then((row) => row?.state === 'draft' && row);\nconst migrationOf",
-		];
-		const check = 'if (!(await read((t) => draft(t, grant)))) return;';
-		assert.deepEqual(namesOf(await raceAfter(check, helper)), race);
-	});
-
-	test('leads to the handler, also through a helper that others share', async () => {
-		const helper: Edit = [
-			'const migrationOf',
-			'async function draft(t, id) {\nconst row = await repo(t).loadDraft(id);\nreturn row;\n}\nconst migrationOf',
-		];
-		const { warnings } = await raceAfter('await read((t) => draft(t, grant));', helper);
-		const { message = '', place } = warnings[0] ?? {};
-		assert.ok(message.includes(`from  ${place}  await read(`), message);
-	});
-
-	test('leads to the line that returns the write without `await`', async () => {
-		const { warnings } = await raceAfter('await read((t) => repo(t).loadDraft(grant));');
-		assert.match(
-			warnings[0]?.message ?? '',
-			/written .*repository\.ts.*\n +from .*app\.ts:\d+ +return repo\(t\)\.saveState/,
-		);
-	});
+	const [story = []] = Object.values((await run(calls, [saving], { entries: 1 })).stories);
+	const write = story.find(({ text }) => text.startsWith('update'));
+	assert.match(write?.source?.place ?? '', /repository\.ts/);
+	assert.match(write?.caller?.code ?? '', /return repo\(t\)\.saveState/);
 });
 
 describe('a write of a query library', () => {

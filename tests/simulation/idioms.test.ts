@@ -1,6 +1,6 @@
 import { Passes } from './passes/contracts.ts';
-import { acceptIdioms, after, before, migrating, sql } from './passes/idioms.ts';
-import { bugs, type Calls, calling, type Edit, racingTopUps, twoLockers } from './passes/runs.ts';
+import { acceptIdioms, after, before, sql } from './passes/idioms.ts';
+import { bugs, type Calls, calling, type Edit, twoLockers } from './passes/runs.ts';
 
 // Amounts that move twice
 
@@ -63,35 +63,6 @@ acceptIdioms(calling('enter', 'enter'), [bugs.secondCount], {
 				'insert into guests values (:guestId, 1, :passId) on conflict (id) do update set passes = guests.passes + 1',
 			),
 		],
-	],
-});
-
-// Numbers that a saga reads twice
-
-const topUp = "await store.setBalance(t, 'ada', current.balance + amount);";
-
-acceptIdioms(racingTopUps, [], {
-	'a step that stores an unrelated number': [['current.balance + amount', '50 * amount']],
-	'a step that restores the earlier number': [
-		['current.balance + amount', 'current.balance === 100 ? 100 + amount : before.balance'],
-	],
-	'a sum that fits both the earlier and the current number': [
-		before(topUp, 'await store.addReceipt(t, current.balance + amount - before.balance);'),
-	],
-	'a step that stores an amount where 0 was': [
-		migrating('alter table wallets add column bid bigint default 0'),
-		['select "netBalance" from', 'select bid, bid as "netBalance" from'],
-		[topUp, sql("update wallets set bid = :amount where holder = 'ada'")],
-	],
-	'a write in the step after the second read': [
-		before(
-			"await s.step('ask'",
-			`if (amount > 3) {
-				await s.sleep('pause', 500);
-				await s.tx('look again', (t) => store.wallet(t, 'ada'));
-				return s.tx('note', (t) => store.addReceipt(t, amount));
-			}`,
-		),
 	],
 });
 

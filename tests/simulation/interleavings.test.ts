@@ -177,10 +177,14 @@ test('a saved race with a late write of the rival needs a pause until its end', 
 });
 
 test('the search for a saved warning ends at that warning', async () => {
-	const tolerant: Edit = [END, END.replace('`', ' on conflict do nothing`')];
-	const counted: Edit = ["state = 'sold'", `state = \${lot.state + crypto.randomUUID()}`];
-	const replacements = edited(app, [before(CHECK, READS), tolerant, counted]);
-	const found = { kind: 'warning', name: 'suspected race in lots@1/buy', message: '' };
+	const guarded = before('`;\n\t\t\t\t\tawait t.run`insert into sales', " and state = 'open'");
+	const tolerant: Edit = [
+		END,
+		'lotId}) on conflict do nothing`; t.enqueue.fees.charge({ id: crypto.randomUUID() }); });',
+	];
+	const replacements = edited(app, [before(CHECK, READS), guarded, tolerant]);
+	const name = 'lots@1/buy ignores that a statement changed no row';
+	const found = { kind: 'warning', name, message: '' };
 	const replayed = await replayRegression(subject, { ...twoBuyers, found }, { replacements });
 	assert.equal(replayed.report.warnings[0]?.name, found.name);
 	assert.equal(replayed.interleavings.tried, 1);

@@ -1,6 +1,6 @@
 // Bugs that a blind trial had missed, each beside correct code that looks alike.
 import assert from 'node:assert/strict';
-import { describe, test } from 'node:test';
+import { test } from 'node:test';
 import { type SimulateOptions, simulate, type World } from '@flotilla/simulator';
 import { type Edit, edited } from './edited.ts';
 import { Office, Tests } from './laboratory/app.ts';
@@ -31,70 +31,10 @@ async function finishTest(world: World): Promise<{ id: string }> {
 }
 
 function workloadOf(...names: readonly string[]): Calls {
-	const all = ['tests.order', 'tests.finish', 'office.invoice', 'office.post'];
+	const all = ['tests.order', 'tests.finish', 'office.post'];
 	const exclude = all.filter((name) => !names.includes(name));
 	return (world) => world.runWorkload({ calls: 3, exclude });
 }
-
-describe('a total from outside of the transaction', () => {
-	const warning = 'suspected race in office@1/invoice';
-	const outside: readonly Edit[] = [
-		['const cents = await dueIn(t);', ''],
-		[
-			'await environment.tx(',
-			'const cents = await environment.read(dueIn); await new Promise((resolve) => setTimeout(resolve, 3_000)); await environment.tx(',
-		],
-	];
-	const inSql: Edit = [
-		'select cents from charges where invoice_id',
-		'select coalesce(sum(cents), 0) as cents from charges where invoice_id',
-	];
-	const markingFirst = (code: string): readonly Edit[] => [
-		['await mark(t, id);', ''],
-		['if (cents === 0) return;', code],
-	];
-	/** @param starts The idempotency key of each call, and when it begins. */
-	const invoicing =
-		(...starts: readonly (readonly [key: string, atMs: number])[]): Calls =>
-		async (world) => {
-			await Promise.all([finishTest(world), finishTest(world)]);
-			const calls = starts.map(async ([idempotencyKey, atMs]) => {
-				await world.sleep(atMs);
-				await world.client(Office).invoice(undefined, { idempotencyKey });
-			});
-			await Promise.all(calls);
-		};
-	const twice = invoicing(['a', 0], ['b', 1_000]);
-
-	test('is a race, although a condition protects the rows that it marks', async () => {
-		for (const edits of [[], [inSql], [inSql, ...markingFirst('await mark(t, id);')]])
-			assert.ok((await found(twice, [...outside, ...edits])).includes(warning), `with ${edits}`);
-		assert.deepEqual(await found(twice), []);
-	});
-
-	test('is a race also if it is negated, or stored with `on conflict`', async () => {
-		const stored = (text: string): readonly Edit[] => [['{cents})', text]];
-		const variants = [stored('{-cents})'), stored('{cents}) on conflict do nothing')];
-		for (const edits of variants)
-			assert.ok((await found(twice, [...outside, ...edits])).includes(warning), `with ${edits}`);
-	});
-
-	test('is no race with another invoice if nothing is stored without marked rows', async () => {
-		const checking = markingFirst('if ((await mark(t, id)).changes === 0) return;');
-		assert.deepEqual(await found(twice, [...outside, inSql, ...checking]), []);
-		const undoing: Edit = [
-			'await mark(t, id);',
-			`if ((await mark(t, id)).changes === 0) await t.run\`delete from invoices where id = \${id}\`;`,
-		];
-		assert.deepEqual(await found(twice, [...outside, undoing]), []);
-	});
-
-	test('is a race also while another attempt of the call reads the new rows', async () => {
-		const retried = invoicing(['a', 0], ['b', 1_000], ['b', 3_300], ['b', 3_400], ['b', 3_500]);
-		const unguarded: Edit = ['} where invoice_id is null', '}'];
-		assert.deepEqual(await found(retried, [...outside, unguarded], { instances: 3 }), [warning]);
-	});
-});
 
 test('a subscriber must not add its row again with `insert … select`', async () => {
 	const finishingTwice: Calls = async (world) =>

@@ -35,6 +35,7 @@ test('a repeated change gets a warning if a projection subtracts for it again', 
 	const report = await run(terminateTwice, [withoutState]);
 	assert.deepEqual(namesOf(report), ['leases@1/terminate counts the same change twice']);
 	assert.match(report.warnings[0]?.message ?? '', /counted again .*count = count - 1/);
+	assert.match(JSON.stringify(report.stories), /the projection usage on leases@1\/ended/);
 });
 
 test('it gets none from a projection that only counts events', async () => {
@@ -59,23 +60,4 @@ test('it gets none from a projection that adds what it subtracts, and also count
 		],
 	];
 	assert.deepEqual(namesOf(await run(terminateTwice, edits)), []);
-});
-
-test('the story of a race with a projection shows its write', async () => {
-	const edits: readonly Edit[] = [
-		['({ tx })', '({ read, tx })'],
-		['const { count } = await t.one(Count)`select count(*) as count from leases`;', ''],
-		[
-			'await tx(async (t) => {',
-			`const { count = 0 } = await read((t) => t.first(Count)\`select count from \${usage.tables.totals}\`) ?? {};
-			if (label === 'slow') await new Promise((resolve) => setTimeout(resolve, 1_000));
-			await tx(async (t) => {`,
-		],
-	];
-	const report = await run(async (world) => {
-		const ada = clientOf(world, 'ada');
-		await Promise.all(['slow', 'fast'].map((label) => ada.start({ id: label, label })));
-	}, edits);
-	assert.deepEqual(namesOf(report), ['suspected race in leases@1/start']);
-	assert.match(JSON.stringify(report.stories), /the projection usage on leases@1\/started/);
 });

@@ -1,18 +1,9 @@
-// The warnings recognise SQL by patterns, so they must be tried with the SQL of each query library.
+// The warnings depend on the form of a statement, so they must be tried with the SQL of each query library.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type Report, simulate } from '@flotilla/simulator';
-import {
-	briefWorkload,
-	bugs,
-	type Calls,
-	calling,
-	type Edit,
-	namesOf,
-	racingTopUps,
-	run,
-	twoLockers,
-} from './passes/runs.ts';
+import { simulate } from '@flotilla/simulator';
+import { Lockers } from './lockers/contracts.ts';
+import { bugs, type Calls, calling, type Edit, namesOf, run, twoLockers } from './passes/runs.ts';
 
 const SEEDS_MAX = 8;
 
@@ -22,49 +13,24 @@ const apps = {
 	kysely: import.meta.resolve('./lockers/kysely.ts'),
 };
 
-const staleCredit = 'suspected race in lockers@1/payFromStaleCredit';
-
-const groups = [
-	{
-		exclude: ['rent', 'release', 'block', 'label'],
-		expected: [
-			'a transaction of lockers@1/tipFromVariable depends on its earlier run',
-			staleCredit,
-		],
-	},
-	{
-		exclude: ['payFromStaleCredit', 'tipFromVariable', 'release'],
-		expected: [
-			'lockers on lockers@1/labelled seems to rely on the order',
-			'suspected race in lockers@1/release',
-		],
-	},
-] as const;
-
-/** Runs seeds until they have given the expected warnings, and rejects any other. */
-async function find(
-	app: string,
-	{ exclude, expected }: (typeof groups)[number],
-): Promise<Report['stories']> {
-	const workload = { calls: 60, exclude: exclude.map((name) => `lockers.${name}`) };
-	const names = new Set<string>();
-	const stories = {};
-	for (let seed = 1; seed <= SEEDS_MAX && !expected.every((name) => names.has(name)); seed++) {
-		const options = { seed, faults: ['point.delivery-late'], rerunTransactions: 0.25, entries: 1 };
-		const report = await simulate(app, options, (world) => world.runWorkload(workload));
-		assert.deepEqual(report.failures, []);
-		for (const { name } of report.warnings) names.add(name);
-		Object.assign(stories, report.stories);
-	}
-	assert.deepEqual([...names].sort(), expected);
-	return stories;
-}
+const expected = [
+	'a transaction of lockers@1/tipFromVariable depends on its earlier run',
+	'suspected race in lockers@1/release',
+];
 
 for (const [library, app] of Object.entries(apps)) {
-	test(`${library} on PostgreSQL: stale numbers are found, and a story shows them`, async () => {
-		const story = (await find(app, groups[0]))[`warning: ${staleCredit}`] ?? [];
-		const [read, write] = ['select', 'update'].map((verb) =>
-			story.find(({ text }) => text.startsWith(verb)),
+	test(`${library} on PostgreSQL: a story shows the numbers of a read and a write`, async () => {
+		const { stories } = await simulate(
+			app,
+			{ seed: 1, faults: 'none', entries: 1 },
+			async (world) => {
+				world.always('nobody pays', 'lockers', 'select id from lockers where credit < 500');
+				const lockers = world.client(Lockers);
+				await lockers.pay({ ...(await lockers.add({})), amount: 5 });
+			},
+		);
+		const [read, write] = ['select', 'update lockers set credit'].map((start) =>
+			stories['always: nobody pays']?.find(({ text }) => text.startsWith(start)),
 		);
 		assert.match(read?.result ?? '', /"credit":\d/);
 		assert.match(
@@ -74,15 +40,21 @@ for (const [library, app] of Object.entries(apps)) {
 		assert.match(write?.source?.code ?? '', /update/);
 	});
 
-	test(`${library} on PostgreSQL: late writes are found, and correct upserts are not reported`, async () => {
-		await find(app, groups[1]);
+	test(`${library} on PostgreSQL: late writes and impure transactions are found, and nothing else`, async () => {
+		const workload = { calls: 60, exclude: ['lockers.pay', 'lockers.release'] };
+		const names = new Set<string>();
+		for (let seed = 1; seed <= SEEDS_MAX && !expected.every((name) => names.has(name)); seed++) {
+			const options = { seed, faults: 'none', rerunTransactions: 0.25 } as const;
+			const report = await simulate(app, options, (world) => world.runWorkload(workload));
+			assert.deepEqual(report.failures, []);
+			for (const { name } of report.warnings) names.add(name);
+		}
+		assert.deepEqual([...names].sort(), expected);
 	});
 }
 
 /** Reaches all planted bugs of the app `passes` in one run, because a run on PostgreSQL is expensive. */
 const usePasses: Calls = async (world) => {
-	// From a workload on, the checks watch which columns a handler uses.
-	await briefWorkload(world);
 	await calling(
 		['issue', 'ada', 'p-3'],
 		['giveBack', 'ada', 'p-3'],
@@ -90,14 +62,12 @@ const usePasses: Calls = async (world) => {
 	)(world);
 	await calling('enter', 'enter')(world);
 	await twoLockers(world);
-	await racingTopUps(world);
 };
 
 const bugsByWarning = {
 	'gates on passes@1/entered ignores that a statement changed no row': bugs.secondCount,
 	'passes@1/giveBack counts the same change twice': bugs.secondRefund,
 	'suspected missing compensation in passes@1/rentLocker': bugs.keptFee,
-	'suspected race in passes@1/topUp': bugs.oldBalance,
 };
 
 function onPostgresWith(library: string): readonly Edit[] {

@@ -24,8 +24,6 @@ test('a job may stay failed if a fault has ended its only attempt', async () => 
 	assert.deepEqual(namesOf(report), []);
 });
 
-const READ = 'const last = await t.first(Count)`select count from readings where id = ${id}`;';
-
 const bugs: Readonly<Record<string, readonly [name: string, ...edits: Edit[]]>> = {
 	'a job that is too slow for its only attempt': [
 		'all events, jobs and sagas drain',
@@ -55,14 +53,6 @@ const bugs: Readonly<Record<string, readonly [name: string, ...edits: Edit[]]>> 
 	'an invalid third value of a stream': [
 		'meters@1/watch threw FLOTILLA_OUTPUT_INVALID',
 		['row?.count ?? 0 }', 'seconds === 2 ? 0.5 : 0 }'],
-	],
-	'a lost update whose read uses a view': [
-		'suspected race in meters@1/pulse',
-		[READ, ''],
-		[
-			'return await tx(',
-			`${READ.replace('t.first', 'read((t) => t.first').replace(';', ');')} return await tx(`,
-		],
 	],
 };
 

@@ -8,7 +8,6 @@ import {
 	calling,
 	type Edit,
 	namesOf,
-	racingTopUps,
 	run,
 	twoLockers,
 } from './passes/runs.ts';
@@ -25,12 +24,6 @@ const cases: readonly { warning: string; bug: Edit; calls: Calls; line: string }
 		bug: bugs.secondCount,
 		calls: calling('enter', 'enter'),
 		line: 'insert into entries',
-	},
-	{
-		warning: 'suspected race in passes@1/topUp',
-		bug: bugs.oldBalance,
-		calls: racingTopUps,
-		line: 'before.balance + amount',
 	},
 	{
 		warning: 'suspected missing compensation in passes@1/rentLocker',
@@ -50,114 +43,10 @@ for (const { warning, bug, calls, line } of cases) {
 	});
 }
 
-test('a column of a row that a step returns counts only if the saga uses it', async () => {
-	const edits = (check: string): readonly Edit[] => [
-		['const SETTLED', "const isPaid = (pass) => pass.state === 'paid'; const SETTLED"],
-		["(t) => store.wallet(t, 'ada'));", "(t) => load(t, 'p-1'));"],
-		['if (before.balance > 500) return;', `if (${check}) return; await s.sleep('pause', 500);`],
-		[
-			"const current = await store.wallet(t, 'ada');",
-			"const current = { balance: (await load(t, 'p-1')).price };",
-		],
-	];
-	const calls: Calls = async (world) => {
-		await briefWorkload(world);
-		await calling('issue')(world);
-		await Promise.all([
-			calling('topUp')(world),
-			world.sleep(200).then(() => calling('pay')(world)),
-		]);
-	};
-	assert.deepEqual(namesOf(await run(calls, edits('before.price > 500'))), []);
-	assert.deepEqual(namesOf(await run(calls, edits('isPaid(before)'))), [
-		'suspected race in passes@1/topUp',
-	]);
-	const afterWrite: Edit = [
-		"await s.step('ask'",
-		"await s.tx('note', (t) => store.addReceipt(t, 0)); if (isPaid(before)) return; await s.step('ask'",
-	];
-	assert.deepEqual(namesOf(await run(calls, [...edits('false'), afterWrite])), [
-		'suspected race in passes@1/topUp',
-	]);
-});
-
-test('an amount that only the condition of a read checks counts as used', async () => {
-	const edits: readonly Edit[] = [
-		['const gateTables', "import { z } from 'zod'; const gateTables"],
-		[
-			'enter: ({ id }) => tx(',
-			`enter: async ({ id }) => {
-				await read((t) => t.one(z.object({ holder: z.string() }))\`select * from wallets where "netBalance" >= 5\`);
-				await new Promise((resolve) => setTimeout(resolve, 100 * id.length));
-				await tx((t) => store.charge(t, 'ada', 5));
-			}, // `,
-		],
-	];
-	const report = await run(async (world) => {
-		await briefWorkload(world);
-		await Promise.all(['a', 'abc'].map((id) => calling(['enter', 'ada', id])(world)));
-	}, edits);
-	assert.deepEqual(namesOf(report), ['suspected race in passes@1/enter']);
-});
-
 const keyedByGuest: Edit = [
 	"receiptId: z.string() }), key: 'passId'",
 	"receiptId: z.string() }), key: 'guestId'",
 ];
-
-test('an event that overtakes the one whose state it needs is found', async () => {
-	const calls: Calls = async (world) => {
-		for (const id of ['p-1', 'p-2', 'p-3', 'p-4', 'p-5', 'p-6']) {
-			await calling(['issue', 'ada', id])(world);
-			await world.sleep(1_200);
-			await calling(['pay', 'ada', id], ['giveBack', 'ada', id])(world);
-		}
-	};
-	for (let seed = 1; seed <= 8; seed++) {
-		const options = { seed, faults: ['point.delivery-late'] };
-		const [warning] = (await run(calls, [keyedByGuest], options)).warnings;
-		if (warning === undefined) continue;
-		assert.match(warning.message, /returned arrived before an earlier passes@1\/paid/);
-		assert.deepEqual(namesOf(await run(calls, [], options)), []);
-		return;
-	}
-	assert.fail('No seed has found it.');
-});
-
-test('an event that settles a row before an earlier one has added its amount is found', async () => {
-	const edits = (condition: string): readonly Edit[] => [
-		keyedByGuest,
-		['const gateTables', "import { z } from 'zod'; const gateTables"],
-		['state text not null);', 'state text not null, due bigint default 0);'],
-		['insert into badges values', 'insert into badges (id, state) values'],
-		[
-			"store.moveBadge(t, passId, { from: 'blank', to: 'valid' })",
-			`t.run\`update badges set due = due + 30 where id = \${passId} ${condition}\``,
-		],
-		[
-			"store.moveBadge(t, passId, { from: 'valid', to: 'invalid' })",
-			`t.one(z.object({ due: z.int() }))\`update badges set state = 'settled' where id = \${passId} returning due\`
-				.then(({ due }) => store.addEntry(t, passId, String(due)))`,
-		],
-	];
-	const calls: Calls = async (world) => {
-		const ids = ['p-1', 'p-2', 'p-3', 'p-4', 'p-5', 'p-6'];
-		for (const id of ids) await calling(['issue', 'ada', id])(world);
-		await world.sleep(1_200);
-		const returning = ids.map((id) => calling(['pay', 'ada', id], ['giveBack', 'ada', id])(world));
-		await Promise.all([briefWorkload(world), ...returning]);
-	};
-	for (let seed = 1; seed <= 8; seed++) {
-		const options = { seed, faults: ['point.delivery-late'], settleMs: 30_000 };
-		const [warning] = (await run(calls, edits(''), options)).warnings;
-		if (warning === undefined) continue;
-		assert.match(warning.message, /used 'badges.due' before the older one/);
-		assert.match(warning.message, /declared .* paid: .*\n.*declared .* returned: /);
-		assert.deepEqual(namesOf(await run(calls, edits("and state <> 'void'"), options)), []);
-		return;
-	}
-	assert.fail('No seed has found it.');
-});
 
 const countsBlankBadges: Edit = [
 	"paid: ({ passId }, { t }) => store.moveBadge(t, passId, { from: 'blank', to: 'valid' }),",
@@ -168,12 +57,6 @@ const countsBlankBadges: Edit = [
 	},`,
 ];
 
-/** The statement of the later event, by a part of the warning that it causes. */
-const laterWrites = {
-	'in a later state': "store.moveBadge(t, passId, { from: 'blank', to: 'invalid' })",
-	deleted: `t.run\`delete from badges where id = \${passId}\``,
-};
-
 const returnsAfterAWhile: Calls = async (world) => {
 	for (const id of ['p-1', 'p-2', 'p-3']) {
 		await calling(['issue', 'ada', id], ['pay', 'ada', id])(world);
@@ -183,29 +66,26 @@ const returnsAfterAWhile: Calls = async (world) => {
 	}
 };
 
-for (const [outcome, write] of Object.entries(laterWrites)) {
-	test(`a workload lets a subscription lag, until its event finds its row ${outcome}`, async () => {
-		const edits: readonly Edit[] = [
-			countsBlankBadges,
-			["store.moveBadge(t, passId, { from: 'valid', to: 'invalid' })", write],
-		];
-		const calls: Calls = (world) => Promise.all([briefWorkload(world), returnsAfterAWhile(world)]);
-		for (let seed = 1; seed <= 20; seed++) {
-			const options = { seed, faults: ['point.delivery-late'], settleMs: 30_000 };
-			const [warning] = (await run(calls, [...edits, keyedByGuest], options)).warnings;
-			if (!warning?.message.includes(`of 'badges' ${outcome}`)) continue;
-			assert.deepEqual(namesOf(await run(calls, edits, options)), []);
-			// The event would have found no row in either order.
-			const otherState: Edit = ["and state = 'blank'", "and state = 'gold'"];
-			assert.deepEqual(
-				namesOf(await run(calls, [...edits, keyedByGuest, otherState], options)),
-				[],
-			);
-			return;
-		}
-		assert.fail('No seed has found it.');
-	});
-}
+test('a workload lets a subscription lag, until a later event has overtaken its own', async () => {
+	const name = 'each payment counts';
+	const calls: Calls = async (world) => {
+		const counted = () =>
+			world.rows('gates')`select id from guests where id = 'ada' and passes = 3`;
+		await Promise.all([briefWorkload(world), returnsAfterAWhile(world)]);
+		world.eventually(name, () => counted().length === 1);
+	};
+	const edits: readonly Edit[] = [countsBlankBadges, ["from: 'valid', to", "from: 'blank', to"]];
+	for (let seed = 1; seed <= 20; seed++) {
+		const options = { seed, faults: ['point.delivery-late'], settleMs: 30_000 };
+		const report = await run(calls, [...edits, keyedByGuest], options);
+		if (report.failures.length === 0) continue;
+		assert.deepEqual(namesOf(report), [name]);
+		assert.ok(report.faults.some(({ isAimed }) => isAimed));
+		assert.deepEqual(namesOf(await run(calls, edits, options)), []);
+		return;
+	}
+	assert.fail('No seed has found it.');
+});
 
 test('a job that waits for a slow clock by enqueuing itself does not keep a workload busy', async () => {
 	const report = await run(async (world) => {

@@ -37,7 +37,7 @@ async function seedsWith(
 ): Promise<number> {
 	const workload = {
 		calls: 45,
-		exclude: [...exclude, 'reserve'].map((name) => `permits.${name}`),
+		exclude: exclude.map((name) => `permits.${name}`),
 	};
 	const names = [];
 	for (let seed = 1; seed <= seeds; seed++)
@@ -127,14 +127,6 @@ describe('a job that expires a row', () => {
 		assert.deepEqual(namesOf(await run(extending(DAY_MS), [bug, ...asNumber, adding])), [warning]);
 	});
 
-	test('is no problem if it has seen the new deadline, and notes that in the row', async () => {
-		const noting: Edit = [
-			"await setState(t, id, 'expired');",
-			"await setState(t, id, due.validUntil > stored(Date.now() + 60_000) ? 'overtime' : 'expired');",
-		];
-		assert.equal(await seedsWith(warning, ['grade', 'revoke'], [bug, noting], { seeds: 3 }), 0);
-	});
-
 	test('is no problem if a large number has grown', async () => {
 		const size: Edit = [`set valid_until = \${stored(untilMs)}`, 'set valid_until = 5000000000'];
 		assert.deepEqual(namesOf(await run(extending(DAY_MS), [bug, ...asNumber, size])), []);
@@ -160,12 +152,10 @@ describe('a long timer in the place of a job', () => {
 	const warning = 'permits@1/request leaves work to a timer in memory';
 	const job = 't.enqueue.self.expire({ id }, { delayMs: DAY_MS });';
 	const helper: Edit = [
-		'const find =',
-		'const expire = (id: string) => call.self.expire({ id }).catch(() => {}); const find =',
+		'({ tx, currentTenant }) => {',
+		'({ tx, call, currentTenant }) => { const expire = (id: string) => call.self.expire({ id }).catch(() => {});',
 	];
-	const exclude = ['extend', 'grade', 'revoke', 'withdraw', 'reserve'].map(
-		(name) => `permits.${name}`,
-	);
+	const exclude = ['extend', 'grade', 'revoke', 'withdraw'].map((name) => `permits.${name}`);
 	const namesWith = async (code: string) =>
 		namesOf(await run((world) => world.runWorkload({ calls: 3, exclude }), [helper, [job, code]]));
 
@@ -226,61 +216,6 @@ test('a subscriber must not add its row again for a state that a command repeats
 	assert.deepEqual(namesOf(await run(gradeTwice, alwaysAdding)), [
 		'permits@1/grade counts the same change twice',
 	]);
-});
-
-describe('a compensation', () => {
-	const reserving: Calls = async (world) => {
-		await clientOf(world).try.reserve({ id: 'place-1' });
-		await clientOf(world).withdraw(await clientOf(world).request());
-	};
-
-	test('is not complete because another handler looks for rows in another state', async () => {
-		const elsewhere: Edit = [
-			"await setState(t, id, 'withdrawn');",
-			"await passOn (t); await setState(t, id, 'withdrawn');",
-		];
-		assert.deepEqual(namesOf(await run(reserving, [elsewhere])), []);
-		assert.deepEqual(namesOf(await run(reserving, [elsewhere, ['await passOn(t);', '']])), [
-			"the compensation of 'take' in permits@1/reserve is incomplete",
-		]);
-	});
-
-	test('of a transfer must give back what it takes', async () => {
-		const transfer = (back: number): readonly Edit[] => [
-			['insert into totals values (0, 0)', 'insert into totals values (0, 0), (100, 50)'],
-			[
-				'await t.run`update totals set taken = taken + 1`;',
-				'await t.run`update totals set taken = taken - 5 where fees >= 50`; await t.run`update totals set taken = taken + 5 where fees < 50`;',
-			],
-			[
-				'await passOn(t);',
-				`await t.run\`update totals set taken = taken + ${back} where fees >= 50\`; await t.run\`update totals set taken = taken - 5 where fees < 50\`;`,
-			],
-		];
-		assert.deepEqual(namesOf(await run(reserving, transfer(5))), []);
-		const wrong = "the compensation of 'take' in permits@1/reserve has the wrong amount";
-		assert.deepEqual(namesOf(await run(reserving, transfer(1))), [wrong]);
-		const feeAfterDeposit: readonly Edit[] = [
-			[
-				'taken - 5 where fees < 50`;\n\t\t\t\t\t\t},',
-				'taken - 5 where fees < 50`; await t.run`update totals set taken = taken + 1 where fees < 50`;},',
-			],
-			[
-				"await s.tx('take',",
-				"await s.tx('deposit', async (t) => void (await t.run`update totals set taken = taken + 20 where fees >= 50`)); await s.tx('take',",
-			],
-		];
-		const names = namesOf(await run(reserving, [...transfer(4), ...feeAfterDeposit]));
-		assert.ok(!names.includes(wrong), names.join());
-	});
-
-	test('with the wrong amount has the line that chooses its command', async () => {
-		const { warnings } = await run(reserving, [['amount: -9', 'amount: -3']]);
-		assert.match(
-			warnings[0]?.message ?? '',
-			/by 9\..* by 3\.\n.*\n +compensation .*compensateWith/,
-		);
-	});
 });
 
 test('a generated workload lets a colleague try each command before its owner', async () => {

@@ -94,15 +94,14 @@ async function warningsOfDocuments(original = '', replacement = ''): Promise<rea
 				principal: { subject: 'ada', issuer: 'test', tenant, scopes: ['user'] },
 			});
 		const [acme, globex] = [clientOf('acme'), clientOf('globex')];
-		const { id } = await acme.add({ title: 'of acme' });
+		await acme.add({ title: 'of acme' });
 		await globex.add({ title: 'of globex' });
-		await world.times(2, () => acme.like({ id }));
 		await acme.list();
 	});
 	return namesOf(report);
 }
 
-test('a policy separates tenants, and a column that a query library only selects makes no race', async () => {
+test('a policy separates tenants', async () => {
 	assert.deepEqual(await warningsOfDocuments(), []);
 });
 
@@ -111,22 +110,6 @@ test('a forgotten policy is found, although the tenant of a row is a default', a
 		'documents@1/list returns the data of another tenant',
 	]);
 });
-
-const racing = {
-	'after the read': ['!found?.title', 'found?.likeCount !== 0'],
-	'within the read': [
-		'.where(byId));',
-		'.where(byId).then((rows) => rows.filter((row) => row.likeCount === 0)));',
-	],
-} as const;
-
-for (const [place, [original, replacement]] of Object.entries(racing)) {
-	test(`a column of a query library that the handler uses ${place} makes a race`, async () => {
-		assert.deepEqual(await warningsOfDocuments(original, replacement), [
-			'suspected race in documents@1/like',
-		]);
-	});
-}
 
 for (const simulation of Object.values(features)) {
 	test(simulation.name, async () => {

@@ -13,7 +13,7 @@ type Calls = (world: World) => Promise<unknown>;
 const app = import.meta.resolve('./scooters/app.ts');
 const scooter = { id: 's-1' };
 const CITY = 'https://city.example';
-const exclude = ['add', 'inspect', 'scrap', 'move', 'ride'].map((name) => `scooters.${name}`);
+const exclude = ['add', 'inspect', 'scrap', 'move'].map((name) => `scooters.${name}`);
 
 const as = (subject: string) => ({
 	principal: { subject, issuer: 'test', scopes: ['user', 'clerk'] },
@@ -34,74 +34,6 @@ const addAndScrap: Calls = async (world) => {
 	await world.client(Scooters, as('ada')).add(scooter);
 	await world.client(Scooters, as('ada')).scrap(scooter);
 };
-
-describe('a read that another command makes stale', () => {
-	const addTwo: Calls = (world) =>
-		Promise.all(
-			['s-1', 's-2'].map(async (id, index) => {
-				await world.sleep(index * 20);
-				await world.client(Scooters, as('ada')).add({ id });
-			}),
-		);
-	const race = ['suspected race in scooters@1/add'];
-	const asField: readonly Edit[] = [
-		['const { total } =', 'const row ='],
-		['before: total', 'before: row.total'],
-	];
-	const before = (code: string): Edit => ['await new Promise(', `${code}; await new Promise(`];
-
-	test('is harmless if it is only logged', async () => {
-		assert.deepEqual(await namesAfter(addTwo), []);
-		assert.deepEqual(await namesAfter(addTwo, asField), []);
-	});
-
-	test('is harmless if even its absence is only logged', async () => {
-		const lookup: readonly Edit[] = [
-			['const { total } =', 'const twin ='],
-			['t.one(', 't.first('],
-			['z.object({ total: z.int() })', 'Id'],
-			['cast(count(*) as integer) as total', 'id'],
-			['before: total', 'twin'],
-		];
-		assert.deepEqual(await namesAfter(addTwo, lookup), []);
-		assert.deepEqual(await namesAfter(addTwo, [...lookup, before('if (twin) return')]), race);
-	});
-
-	test('counts if it also decides', async () => {
-		assert.deepEqual(await namesAfter(addTwo, [before('if (total > 9) return')]), race);
-	});
-
-	test('counts if a helper decides by it', async () => {
-		const helper: Edit = [
-			'const tables =',
-			'const isFull = (row) => row.total > 9; const tables =',
-		];
-		const edits = [...asField, helper, before('if (isFull(row)) return')];
-		assert.deepEqual(await namesAfter(addTwo, edits), race);
-	});
-
-	test('counts if a helper decides by it, and only a rejection or the end logs it', async () => {
-		const helper: Edit = [
-			'const tables =',
-			'const isFull = (row) => row.total > 9; const tables =',
-		];
-		const unlogged: readonly Edit[] = [
-			['const { total } =', 'const row ='],
-			['before: total', ''],
-			helper,
-		];
-		const rejecting = before("if (isFull(row)) return log.warn('full', { total: row.total })");
-		assert.deepEqual(await namesAfter(addTwo, [...unlogged, rejecting]), race);
-		const atEnd: Edit = [
-			'5_000 });\n\t\t\t\t});',
-			"5_000 }); }); log.info('added', { total: row.total });",
-		];
-		assert.deepEqual(
-			await namesAfter(addTwo, [...unlogged, before('if (isFull(row)) return'), atEnd]),
-			race,
-		);
-	});
-});
 
 describe('an event from a machine whose clock is behind', () => {
 	const moveLater =
@@ -190,7 +122,7 @@ describe('a request of a job that fails', () => {
 	});
 
 	test('is lost if the job only logs its status', async () => {
-		assert.deepEqual(await namesAfter(failingOnce, [[check, "log.warn('failed')"]]), lost);
+		assert.deepEqual(await namesAfter(failingOnce, [[check, "env.log.warn('failed')"]]), lost);
 	});
 
 	test('is not lost if the job stores that', async () => {
@@ -235,7 +167,7 @@ describe('a request of a job that fails', () => {
 				const replacements = edited(app, edits);
 				const options = { ...quiet, faults: ['network.reset'], only, replacements };
 				const report = await simulate(app, options, (world) =>
-					world.runWorkload({ calls: 30, exclude: ['scooters.ride', 'scooters.move'] }),
+					world.runWorkload({ calls: 30, exclude: ['scooters.move'] }),
 				);
 				assert.deepEqual(
 					report.faults.map(({ id }) => id),
@@ -300,29 +232,4 @@ test('a command that only sends a request is an effect after a commit', async ()
 	assert.deepEqual(await namesAfter(addAndScrap, [calling]), [
 		'scooters@1/scrap has an effect after its commit',
 	]);
-});
-
-describe('a number that an update has returned to an earlier step', () => {
-	const stale: readonly Edit[] = [
-		["await s.tx('start'", "const before = await s.tx('start'"],
-		['rides = rides + 1', 'rides = ${before.rides + 1}'],
-	];
-	const rideTwice =
-		(afterMs: number): Calls =>
-		async (world) => {
-			const { add, ride } = world.client(Scooters, as('ada'));
-			await add(scooter);
-			await Promise.all([ride(scooter), world.sleep(afterMs).then(() => ride(scooter))]);
-		};
-
-	test('is stale once another saga has got it too', async () => {
-		assert.deepEqual(await namesAfter(rideTwice(500)), []);
-		assert.deepEqual(await namesAfter(rideTwice(500), stale), [
-			'suspected race in scooters@1/ride',
-		]);
-	});
-
-	test('is not stale if the sagas take turns', async () => {
-		assert.deepEqual(await namesAfter(rideTwice(2_000), stale), []);
-	});
 });

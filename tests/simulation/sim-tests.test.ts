@@ -96,14 +96,22 @@ test('the simulations of a file and their saved findings are tests; a failure ha
 	assert.match(stdout, /come back: {2}npx flotilla sim regressions\/broken\.json --trace/);
 });
 
-const racing = app.replace('{ tx }', '{ tx, read }').replace(
-	/add: \(one\).*/,
-	() => `add: async (one) => {
-			const found = await read((t) => t.first(One)\`select id from added limit 1\`);
-			const id = crypto.randomUUID();
-			return found ?? tx((t) => t.one(One)\`insert into added (id) values (\${id}) returning id\`);
-		},`,
-);
+/** Drops an addition after a conflict, which no response shows. */
+const racing = `
+import { app, contract, service } from 'flotilla';
+import { z } from 'zod';
+const Count = z.object({ n: z.int().min(1).max(5) });
+export const Counter = contract('counter', { version: 1, commands: { add: { input: Count } } });
+const migrations = [{ name: '0001', sql: 'create table counter (n bigint); insert into counter values (0);' }];
+export default app('counting', [service(Counter, { migrations }, ({ read, tx }) => ({
+	commands: {
+		add: async (input) => {
+			const { n } = await read((t) => t.one(z.object({ n: z.int() }))\`select n from counter\`);
+			await tx(async (t) => void (await t.run\`update counter set n = \${n + input.n} where n = \${n}\`));
+		},
+	},
+}))]);
+`;
 
 const warned = `
 import { simTest, simTests } from '@flotilla/simulator';
@@ -120,18 +128,18 @@ test('with `strict`, a race in a scenario without a generated workload fails a t
 		'counter.sim.ts': `import { simulation } from '@flotilla/simulator';
 			import { Counter } from './app.ts';
 			export const generated = simulation('own', import.meta.resolve('./app.ts'), { faults: 'none', instances: 1, clients: 1 },
-				(world) => world.times(4, async () => void (await world.client(Counter).add({ id: 'a' }))));`,
+				(world) => world.times(4, async (index) => void (await world.client(Counter).add({ n: index + 1 }))));`,
 		'counter.test.ts': warned,
 	});
 	assert.deepEqual(stdout.match(/^(?:not )?ok(?= \d)/gm), ['ok', 'ok', 'not ok', 'not ok'], stdout);
-	assert.equal(stdout.match(/warning: suspected race in counter@1\/add/g)?.length, 2, stdout);
+	assert.equal(stdout.match(/warning: counter@1\/add ignores that/g)?.length, 2, stdout);
 	assert.match(stdout, /--simulation 'own' --for 9000ms --engine sqlite --strict/);
 	assert.match(stdout, /warnings: true, entries/);
 });
 
 test('the text of an app cannot steer the terminal of the test runner', async () => {
 	const { stdout, stderr } = await runTests({
-		'app.ts': racing.replace('limit 1`);', '$& // \u001b[2J\u202e'),
+		'app.ts': racing.replace(/where n = .*/, '$& // \u001b[2J\u202e'),
 		'counter.sim.ts': `import { simulation } from '@flotilla/simulator';
 			export const generated = simulation('generated', import.meta.resolve('./app.ts'), { faults: 'none' }, (world) => {
 				world.eventually('\\u001b]0;title\\u0007\\u202e', () => false);
@@ -155,7 +163,7 @@ test('a warning is printed, and fails a test only with `strict`', async () => {
 		'counter.test.ts': warned,
 	});
 	assert.deepEqual(stdout.match(/^(?:not )?ok(?= \d)/gm), ['ok', 'ok', 'not ok', 'not ok'], stdout);
-	const warning = /warning: suspected race in counter@1\/add\n.*\n +read +app\.ts:\d+/g;
+	const warning = /warning: counter@1\/add ignores that.*\n.*\n +changed +app\.ts:\d+/g;
 	assert.equal(stderr.match(warning)?.length, 2, stderr);
 	assert.equal(stdout.match(warning)?.length, 2, stdout);
 });

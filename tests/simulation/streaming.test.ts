@@ -2,28 +2,23 @@
 // Bugs in an app that has a client for its payment provider, and compensates with commands.
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { type Report, type SimulateOptions, simulate, type World } from '@flotilla/simulator';
+import { type Report, simulate, type World } from '@flotilla/simulator';
 import { type Edit, edited } from './edited.ts';
 import { namesOf } from './passes/runs.ts';
 import { quiet } from './quiet.ts';
 import { Plans } from './streaming/contracts.ts';
 
 type Calls = (world: World) => Promise<unknown>;
-type Options = Partial<SimulateOptions> & { readonly ofContracts?: readonly Edit[] };
 type Variants = Readonly<Record<string, readonly Edit[]>>;
 
 const app = import.meta.resolve('./streaming/app.ts');
-const contracts = import.meta.resolve('./streaming/contracts.ts');
 const PROVIDER = 'https://pay.example';
 const plan = { id: 'p-1' };
 const ada = { principal: { subject: 'ada', issuer: 'test', scopes: ['user'] } };
-const others = ['register', 'signOut'].map((name) => `plans.${name}`);
-
 /** The brief workload switches on the checks, the guessed doubles and the aimed faults. */
-function run(calls: Calls, edits: readonly Edit[], { ofContracts = [], ...more }: Options = {}) {
-	const replacements = new Map([...edited(app, edits), ...edited(contracts, ofContracts)]);
-	return simulate(app, { ...quiet, replacements, ...more }, async (world) => {
-		await world.runWorkload({ calls: 1, exclude: [...others, 'plans.rent'] });
+function run(calls: Calls, edits: readonly Edit[]) {
+	return simulate(app, { ...quiet, replacements: edited(app, edits) }, async (world) => {
+		await world.runWorkload({ calls: 1, exclude: ['plans.rent'] });
 		await calls(world);
 		await world.sleep(5_000);
 	});
@@ -41,41 +36,6 @@ test('the app is clean in generated workloads', async () => {
 		const report = await simulate(app, { seed }, (world) => world.runWorkload({ calls: 30 }));
 		assert.deepEqual(namesOf(report), [], `seed ${seed}`);
 	}
-});
-
-describe('a late event that deletes rows', () => {
-	const broad: Edit = [' and device_id = ${deviceId}', ''];
-	const late: Edit = [
-		'deviceIds }, { t }) => {',
-		"deviceIds }, { t, emittedAtMs }) => { if (Date.now() < emittedAtMs + 500) throw new Error('not yet');",
-	];
-	const changeDevice: Calls = async (world) => {
-		const plans = world.client(Plans, ada);
-		await plans.register({ ...plan, deviceId: 'd-1' });
-		await plans.signOut(plan);
-		await plans.register({ ...plan, deviceId: 'd-2' });
-	};
-	const byDevice: Edit = ["Device, key: 'id'", "Device, key: 'deviceId'"];
-	const options = { expectedErrors: ['not yet'], ofContracts: [byDevice] };
-	const namesWith = async (...edits: readonly Edit[]) =>
-		namesOf(await run(changeDevice, [late, ...edits], options));
-
-	test('gets a warning if it takes a newer row with it', async () => {
-		assert.deepEqual(await namesWith(broad), [
-			'players on plans@1/registered seems to rely on the order',
-		]);
-	});
-
-	test('gets none if it names its rows, or compares them', async () => {
-		assert.deepEqual(await namesWith(), []);
-		assert.deepEqual(await namesWith(['device_id = ${deviceId}', 'device_id >= ${deviceId}']), []);
-	});
-
-	test('gets none if its condition spares that row, or if that is cached', async () => {
-		for (const condition of ["device_id = 'd-1'", 'device_id != ${"d-2"}'])
-			assert.deepEqual(await namesWith(['device_id = ${deviceId}', condition]), [], condition);
-		assert.deepEqual(await namesWith(broad, ['sessions', 'session_cache']), []);
-	});
 });
 
 describe('the compensations of a saga', () => {
@@ -101,9 +61,7 @@ describe('the compensations of a saga', () => {
 		const voiding: Edit = ["state = 'free'", "state = 'cancelled'"];
 		await assertEach(accepting, { voiding: [noRevocation, voiding] }, []);
 		const unmatched: Edit = ["'cancelled' where", "'cancelled' where state = 'open' and"];
-		await assertEach(accepting, { unmatched: [noRevocation, voiding, unmatched] }, [
-			"the compensation of 'slot' in plans@1/rent changes nothing",
-		]);
+		await assertEach(accepting, { unmatched: [noRevocation, voiding, unmatched] }, []);
 	});
 
 	test('may void them through the row of an earlier step, which a later one has changed too', async () => {
@@ -164,7 +122,7 @@ describe('the compensations of a saga', () => {
 				{ ...options, replacements: edited(app, edits) },
 				(world) => {
 					world.double(PROVIDER, () => new Response());
-					return world.runWorkload({ calls: 20, exclude: others });
+					return world.runWorkload({ calls: 20 });
 				},
 			);
 			assert.deepEqual(

@@ -43,31 +43,10 @@ function calling(commandsById: Readonly<Record<string, readonly Command[]>>): Ca
 	};
 }
 
-/** Lets a command overtake an event. */
-function printingBefore(command: Command): Calls {
-	return async (world) => {
-		await calling({ 'b-1': ['create'] })(world);
-		world.setDistance(world.instances('seats'), world.instances('bookings'), 200);
-		await world.client(Seats).print({ id: 'b-1' });
-		await calling({ 'b-1': [command] })(world);
-	};
-}
-
 async function growTwice(world: World): Promise<void> {
 	const grow = () => world.client(Seats).grow({ id: 'hall-1' }, { idempotencyKey: 'once' });
 	await grow();
 	await grow();
-}
-
-/** Calls a command for all ids at once. */
-function racing(command: Command, ids: readonly string[]): Calls {
-	return async (world) => {
-		// Only a workload watches which columns a handler uses.
-		await shortWorkload(world);
-		await calling({ 'b-1': ['create'] })(world);
-		world.setDistance(world.instances('bookings'), ['db-bookings'], 20);
-		await Promise.all(ids.map((id) => world.client(Bookings)[command]({ id })));
-	};
 }
 
 /** Starts two reviews, and withdraws the first. */
@@ -78,34 +57,12 @@ async function withdrawReview(world: World): Promise<void> {
 	await calling({ 'b-1': ['withdraw'] })(world);
 }
 
-const uncheckedQueue: Bug = ['if ((await queued(t)).length > 0) return;', ''];
 const drawing = "const id = await s.tx('draw', () => crypto.randomUUID());";
 
 const cases: readonly { warning: string; bug: Bug; calls: Calls; line: string }[] = [
 	{
-		warning: 'bookings@1/leave seems to rely on the order',
-		bug: [
-			`update bookings set state = 'printed' where id = \${id} and state`,
-			`insert into bookings values (\${id}, 'printed', 1) on conflict (id) do update set state = 'printed' where bookings.state`,
-		],
-		calls: printingBefore('evict'),
-		line: 'brought back',
-	},
-	{
-		warning: 'suspected race in bookings@1/queue',
-		bug: uncheckedQueue,
-		calls: racing('queue', ['b-1', 'b-2']),
-		line: 'on conflict do nothing',
-	},
-	{
-		warning: 'suspected race in bookings@1/checkIn',
-		bug: ["booking.state !== 'new'", '!booking'],
-		calls: racing('checkIn', ['b-1', 'b-1']),
-		line: "set state = 'seated'",
-	},
-	{
 		warning: 'suspected race in bookings@1/lapse',
-		bug: [" || offer.state !== 'new'", ''],
+		bug: ["if ((await load(t, id)).state !== 'new') return;", ''],
 		calls: calling({ 'b-1': ['offer', 'confirm'] }),
 		line: "set state = 'lapsed'",
 	},
@@ -126,12 +83,6 @@ const cases: readonly { warning: string; bug: Bug; calls: Calls; line: string }[
 		bug: ["state = 'new' and id", 'id'],
 		calls: calling({ 'b-1': ['create', 'confirm', 'confirm'] }),
 		line: 'insert into tickets',
-	},
-	{
-		warning: "the compensation of 'take' in bookings@1/bookInSaga undoes what never happened",
-		bug: ['if (result.ok) ', ''],
-		calls: calling({ 'hall-1': ['bookInSaga'] }),
-		line: 'free + 1',
 	},
 	{
 		warning: 'bookings@1/issue draws an id outside of a step',
@@ -171,7 +122,6 @@ for (const { warning, bug, calls, line } of cases) {
 }
 
 const harmless: readonly (readonly [idiom: string, change: Bug, calls: Calls])[] = [
-	['an insert that meets the row of its rival', uncheckedQueue, racing('queue', ['b-1', 'b-1'])],
 	[
 		'an id from the journal',
 		[drawing, "const drawn = crypto.randomUUID(); const id = await s.step('draw', () => drawn);"],
@@ -276,7 +226,10 @@ test('a story does not take a cancelled saga for a stuck one', async () => {
 });
 
 test('a story names the line that has called a shared function', async () => {
-	const { stories } = await run(racing('queue', ['b-1', 'b-2']), uncheckedQueue);
+	const { stories } = await run(async (world) => {
+		world.always('nobody waits', 'bookings', 'select id from queue');
+		await calling({ 'b-1': ['queue'] })(world);
+	});
 	const step = Object.values(stories)
 		.flat()
 		.find(({ text }) => text === 'select id from queue');

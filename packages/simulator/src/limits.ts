@@ -40,8 +40,6 @@ export const limits = {
 	sideRunItems: 4,
 	/** The last handlers, and the last transactions, that a run keeps for its checks and stories. */
 	recordedRuns: 20_000,
-	/** Queries of commands in flight that are watched for lost updates, in each service. */
-	watchedReads: 200,
 	/** Migrated databases that a thread keeps for later runs, and the size of each. */
 	databaseTemplates: 32,
 	databaseTemplateBytes: 4_000_000,

@@ -1,4 +1,4 @@
-// A correct app whose sagas occupy rows, and whose events may overtake each other. Tests plant a bug by replacing a piece of this file.
+// A correct app whose sagas occupy rows. Tests plant a bug by replacing a piece of this file.
 import { app, service, type Writer } from 'flotilla';
 import { z } from 'zod';
 import { Berths } from './contracts.ts';
@@ -10,7 +10,6 @@ const sql = `
 	create table berths (berth_id text primary key, status text not null, stay_id text, deposit bigint not null);
 	insert into berths values ('b-1', 'free', null, 5), ('b-2', 'free', null, 5), ('b-3', 'free', null, 5);
 	create table stays (id text primary key, status text not null);
-	create table visits (id text primary key, boat_id text not null, status text not null);
 	create table bans (id text primary key)`;
 
 const free = (t: Writer, berthId: string) =>
@@ -69,22 +68,7 @@ const berths = service(Berths, options, ({ read, saga, tx }) => ({
 			tx(async (t) => {
 				await t.run`update berths set deposit = deposit - ${amount} where berth_id = ${berthId}`;
 			}),
-		arrive: ({ boatId }, { commandId }) =>
-			tx((t) => t.emit.arrived({ boatId, visitId: commandId })),
 		ban: ({ boatId }) => tx((t) => t.emit.banned({ boatId })),
-	},
-	on: {
-		self: {
-			arrived: async ({ boatId, visitId }, { t }) => {
-				const ban = await t.first(Id)`select id from bans where id = ${boatId}`;
-				await t.run`insert into visits values (${visitId}, ${boatId}, ${ban ? 'rejected' : 'open'})`;
-			},
-			banned: async ({ boatId }, { t }) => {
-				await t.run`insert into bans values (${boatId}) on conflict do nothing`;
-				for (const { id } of await t.all(Id)`select id from visits where boat_id = ${boatId}`)
-					await t.run`update visits set status = 'rejected' where id = ${id}`;
-			},
-		},
 	},
 }));
 

@@ -14,11 +14,9 @@ export const Berths = contract('berths', {
 		leave: { input: ByBerth, auth: 'user' },
 		inspect: { input: ByBerth },
 		charge: { input: ByBerth.extend({ amount: z.int() }) },
-		arrive: { input: ByBoat },
 		ban: { input: ByBoat },
 	},
 	events: {
-		arrived: { data: ByBoat.extend({ visitId: z.string() }), key: 'visitId' },
 		banned: { data: ByBoat, key: 'boatId' },
 	},
 });

@@ -1,4 +1,4 @@
-// A service with three rows and a cache that never expires. Tests fill in the bodies of its commands.
+// A service with three rows. Tests fill in the bodies of its commands.
 import { app, service } from 'flotilla';
 import { locks } from 'flotilla/locks';
 import { z } from 'zod';
@@ -15,16 +15,11 @@ const cards = service(
 	Cards,
 	{ needs: { cards: Cards }, uses: [locks], migrations: [{ name: '0001', sql }] },
 	(environment) => {
-		const cache = new Map<string, { balance: number }>();
 		const load = (id: string) =>
 			environment.read((t) => t.one(Card)`select balance, version from cards where id = ${id}`);
 		return {
 			queries: {
-				get: async ({ id }) => {
-					const { balance } = cache.get(id) ?? (await load(id));
-					cache.set(id, { balance });
-					return { balance };
-				},
+				get: ({ id }) => load(id),
 			},
 			commands: {
 				ping: () => {},

@@ -1,7 +1,6 @@
 // A service on Drizzle whose tenants are separated by row-level security. No statement on its table names a tenant.
 import { bindDrizzle } from '@flotilla/orm/drizzle';
-import { eq, sql } from 'drizzle-orm';
-import { integer, pgTable, text } from 'drizzle-orm/pg-core';
+import { pgTable, text } from 'drizzle-orm/pg-core';
 import { app, contract, type Reader, service } from 'flotilla';
 import { z } from 'zod';
 
@@ -13,14 +12,12 @@ export const Documents = contract('documents', {
 	queries: { list: { output: z.array(Text), auth: 'user' } },
 	commands: {
 		add: { input: Text, output: Ref, auth: 'user' },
-		like: { input: Ref, auth: 'user' },
 	},
 });
 
 const documents = pgTable('documents', {
 	id: text().primaryKey(),
 	title: text().notNull(),
-	likeCount: integer().notNull().default(0),
 });
 
 const db = bindDrizzle({ schema: { documents }, casing: 'snake_case' });
@@ -30,8 +27,7 @@ const tables = `
 	create table documents (
 		tenant text not null default current_setting('app.tenant'),
 		id text primary key,
-		title text not null,
-		like_count integer not null default 0
+		title text not null
 	);
 	grant all on documents to member;
 	alter table documents enable row level security;
@@ -59,15 +55,6 @@ const implemented = service(Documents, options, ({ read, tx, currentTenant }) =>
 					await (await asTenant(t)).insert(documents).values({ id, title });
 					return { id };
 				}),
-			like: async ({ id }) => {
-				const byId = eq(documents.id, id);
-				const [found] = await read((t) => db(t).select().from(documents).where(byId));
-				if (!found?.title) return;
-				const likeCount = sql`${documents.likeCount} + 1`;
-				await tx(async (t) => {
-					await (await asTenant(t)).update(documents).set({ likeCount }).where(byId);
-				});
-			},
 		},
 	};
 });

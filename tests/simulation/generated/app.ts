@@ -45,26 +45,13 @@ const bank = service(Bank, options, ({ call, read, tx, saga }) => {
 	const seen = new Set<string>();
 	const balanceOf = async (id: string): Promise<number> =>
 		(await read((t) => t.first(Account)`select * from accounts where id = ${id}`))?.balance ?? 0;
-	const accountOf = (id: string) =>
-		read((t) => t.first(Account)`select * from accounts where id = ${id}`);
-	const cache = new Map<string, { readonly id: string; readonly balance: number }>();
-	const cached = async (id: string, key: string) => {
-		const account = cache.get(key) ?? (await accountOf(id));
-		if (account !== undefined) cache.set(key, account);
-		return account ?? null;
-	};
 	return {
 		on: {
 			self: {
-				applied: ({ memberId }, { t }) =>
-					t.run`insert into accounts select id, 0, 'open' from members where id = ${memberId}`,
 				closed: ({ accountId }, { t }) => add(t, accountId, -1),
 			},
 		},
 		queries: {
-			getCached: ({ accountId }) => cached(accountId, accountId),
-			getCachedBriefly: ({ accountId }) =>
-				cached(accountId, `${accountId} ${Math.floor(Date.now() / 86_400_000)}`),
 			silence: async function* (_, { signal }) {
 				await new Promise((resolve) => signal.addEventListener('abort', resolve));
 				yield* [];
@@ -87,14 +74,6 @@ const bank = service(Bank, options, ({ call, read, tx, saga }) => {
 				const checked = await balanceOf(accountId);
 				if (checked < amount) throw errors.declined({ accountId });
 				await tx((t) => add(t, accountId, -amount));
-			},
-			withdrawFromStaleBalance: async ({ accountId, amount }) => {
-				const left = (await balanceOf(accountId)) - amount;
-				if (left < 0) return;
-				await tx(
-					(t) =>
-						t.run`update accounts set balance = ${left} where id = ${accountId} and balance >= ${amount} and ${amount} > 0`,
-				);
 			},
 			withdrawIfUnchanged: async ({ accountId, amount }) => {
 				const old = await balanceOf(accountId);
@@ -145,10 +124,6 @@ const bank = service(Bank, options, ({ call, read, tx, saga }) => {
 					await t.run`update accounts set state = 'closed' where id = ${accountId} and state in ('open', 'closed')`;
 					t.emit.closed({ accountId });
 				}),
-			withdrawAfterTwoReads: async ({ accountId, amount }) => {
-				const [first, second] = [await accountOf(accountId), await accountOf(accountId)];
-				if (first && second && first.balance >= amount) await tx((t) => add(t, accountId, -amount));
-			},
 			closeWithFeeOnce: ({ accountId }) =>
 				tx(async (t) => {
 					if (
@@ -157,31 +132,6 @@ const bank = service(Bank, options, ({ call, read, tx, saga }) => {
 						)`select * from accounts where id = ${accountId} and state = 'open'`
 					)
 						await closeWithFee(t, accountId);
-				}),
-			depositInSaga: ({ accountId, amount }) =>
-				saga(async (s) => {
-					const id = await s.tx('find', async (t) => {
-						const account = await t.first(Account)`select * from accounts where id = ${accountId}`;
-						return account?.id ?? '';
-					});
-					await s.sleep('clearing', 200);
-					await s.tx('add', (t) => add(t, id, amount));
-				}),
-			depositIfKnown: async ({ accountId, amount }, { errors }) => {
-				if ((await accountOf(accountId))?.id === undefined) throw errors.declined({ accountId });
-				await tx((t) => add(t, accountId, amount));
-			},
-			withdrawWithWrongCompensation: ({ accountId, amount }, { errors, commandId }) =>
-				saga(async (s) => {
-					await s.tx(
-						'join',
-						async (t) => void (await t.run`insert into members values (${commandId})`),
-						{
-							compensate: async (_, t) =>
-								void (await t.run`delete from members where id = ${accountId}`),
-						},
-					);
-					await s.tx('take', (t) => take(t, accountId, amount, errors.declined({ accountId })));
 				}),
 			reportLater: (input) =>
 				tx(
@@ -198,33 +148,14 @@ const bank = service(Bank, options, ({ call, read, tx, saga }) => {
 					(t) =>
 						t.first(Account)`select * from accounts where id = ${accountId} and state = 'open'`,
 				);
-				if (open?.balance) await tx((t) => void t.enqueue.audit.note({ accountId }));
+				if (open === undefined) return;
+				await tx(async (t) => {
+					const { balance } = await t.one(Account)`select * from accounts where id = ${accountId}`;
+					if (balance !== open.balance) throw new RangeError('The balance has changed.');
+				});
 			},
-			applyBeforeRecord: (_, { commandId: memberId }) =>
-				saga(async (s) => {
-					await s.tx('apply', (t) => t.emit.applied({ memberId }));
-					await s.sleep('review', 500);
-					await s.tx(
-						'record',
-						async (t) => void (await t.run`insert into members values (${memberId})`),
-					);
-				}),
 			openUnchecked: ({ accountId }) =>
 				tx(async (t) => void (await t.run`insert into accounts values (${accountId}, 0, 'open')`)),
-			raiseBalance: async ({ accountId, amount }) => {
-				const least = 10 * amount;
-				if ((await balanceOf(accountId)) >= least) return;
-				await tx(
-					(t) =>
-						t.run`insert into accounts values (${accountId}, ${least}, 'open')
-							on conflict (id) do update set balance = excluded.balance where accounts.balance < excluded.balance`,
-				);
-			},
-			withdrawDismissed: async ({ accountId, amount }, { errors }) => {
-				// flotilla-ignore lost-update: the bank allows an overdraft.
-				if ((await balanceOf(accountId)) < amount) throw errors.declined({ accountId });
-				await tx((t) => add(t, accountId, -amount));
-			},
 			withdrawAfterCall: async ({ accountId, amount }, { errors }) => {
 				await call.audit.note({ accountId });
 				await tx((t) => take(t, accountId, amount, errors.declined({ accountId })));
@@ -286,8 +217,6 @@ const bank = service(Bank, options, ({ call, read, tx, saga }) => {
 					async (t) =>
 						void (await t.run`update accounts set state = 'closed' where id = ${accountId}`),
 				),
-			rename: (input, { commandId }) =>
-				tx((t) => t.emit.renamed({ ...input, changeId: commandId })),
 			stamp: (input) => tx((t) => t.emit.stamped(input)),
 			enqueueFailing: (input) => tx((t) => void t.enqueue.audit.fail(input)),
 			askForRate: async () => {
@@ -302,37 +231,25 @@ const bank = service(Bank, options, ({ call, read, tx, saga }) => {
 	};
 });
 
-const tables = `
-	create table notes (id text primary key, account_id text not null, sign bigint not null);
-	create table names (account_id text primary key, name text not null)`;
+const tables =
+	'create table notes (id text primary key, account_id text not null, sign bigint not null)';
 
-const audit = service(
-	Audit,
-	{ needs: { bank: Bank }, migrations: [{ name: '0001-notes', sql: tables }] },
-	({ tx }) => ({
-		commands: {
-			note: ({ accountId }) =>
-				tx(
-					async (t) =>
-						void (await t.run`insert into notes values (${crypto.randomUUID()}, ${accountId}, 1)`),
-				),
-			forget: ({ accountId }) =>
-				tx(
-					async (t) =>
-						void (await t.run`insert into notes values (${crypto.randomUUID()}, ${accountId}, -1)`),
-				),
-			fail: () => {
-				throw new Error('not yet');
-			},
+const audit = service(Audit, { migrations: [{ name: '0001-notes', sql: tables }] }, ({ tx }) => ({
+	commands: {
+		note: ({ accountId }) =>
+			tx(
+				async (t) =>
+					void (await t.run`insert into notes values (${crypto.randomUUID()}, ${accountId}, 1)`),
+			),
+		forget: ({ accountId }) =>
+			tx(
+				async (t) =>
+					void (await t.run`insert into notes values (${crypto.randomUUID()}, ${accountId}, -1)`),
+			),
+		fail: () => {
+			throw new Error('not yet');
 		},
-		on: {
-			bank: {
-				renamed: ({ accountId, name }, { t }) => t.run`
-					insert into names values (${accountId}, ${name})
-					on conflict (account_id) do update set name = excluded.name`,
-			},
-		},
-	}),
-);
+	},
+}));
 
 export default app('generated', [bank, audit]);

@@ -3,8 +3,6 @@ import { z } from 'zod';
 
 const ById = z.object({ accountId: z.string().max(40) });
 const Amount = ById.extend({ amount: z.int().min(1).max(5) });
-const Named = ById.extend({ name: z.string(), changeId: z.string() });
-
 export const Account = z.object({ id: z.string(), balance: z.int() });
 
 const byId = { input: ById, auth: 'teller' };
@@ -15,8 +13,6 @@ export const Bank = contract('bank', {
 	version: 1,
 	queries: {
 		silence: { output: stream(Account), auth: 'teller' },
-		getCached: { ...byId, output: Account.nullable() },
-		getCachedBriefly: { ...byId, output: Account.nullable() },
 	},
 	commands: {
 		drawPrize: byId,
@@ -25,7 +21,6 @@ export const Bank = contract('bank', {
 		deposit: paying,
 		withdrawWithGuard: paying,
 		withdrawAfterCheck: paying,
-		withdrawFromStaleBalance: paying,
 		withdrawIfUnchanged: paying,
 		withdrawDespiteGuard: paying,
 		withdrawAndReport: { ...paying, output: z.object({ isPaid: z.boolean() }) },
@@ -36,16 +31,9 @@ export const Bank = contract('bank', {
 		openUnchecked: byId,
 		closeWithFeeAgain: byId,
 		closeWithLaterFee: byId,
-		withdrawAfterTwoReads: paying,
 		closeWithFeeOnce: byId,
-		depositInSaga: paying,
-		depositIfKnown: paying,
-		withdrawWithWrongCompensation: paying,
 		reportLater: byId,
 		reportIfFunded: { input: ById },
-		applyBeforeRecord: byId,
-		raiseBalance: paying,
-		withdrawDismissed: paying,
 		withdrawAfterCall: paying,
 		withdrawInSaga: paying,
 		withdrawWithoutCompensation: paying,
@@ -57,7 +45,6 @@ export const Bank = contract('bank', {
 		depositByChance: paying,
 		freeze: byId,
 		close: byId,
-		rename: { input: ById.extend({ name: z.string() }), auth: 'teller' },
 		stamp: byId,
 		enqueueFailing: byId,
 		askForRate: byId,
@@ -69,8 +56,6 @@ export const Bank = contract('bank', {
 		thaw: { input: ById },
 	},
 	events: {
-		renamed: { data: Named, key: 'changeId' },
-		applied: { data: z.object({ memberId: z.string() }), key: 'memberId' },
 		closed: { data: ById, key: 'accountId' },
 		stamped: { data: ById, key: 'accountId' },
 	},

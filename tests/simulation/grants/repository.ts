@@ -6,10 +6,6 @@ export interface Tables {
 	grants: { id: Generated<number>; applicantId: number; serial: number; state: string };
 }
 
-async function ifDraft([row]: readonly { readonly state: string }[]) {
-	return row?.state === 'draft' ? row : undefined;
-}
-
 /** Most methods return their queries without `await`, so no stack has their lines. */
 export class GrantRepository {
 	readonly #db: Kysely<Tables>;
@@ -24,27 +20,6 @@ export class GrantRepository {
 
 	find(id: number) {
 		return this.#db.selectFrom('grants').selectAll().where('id', '=', id).executeTakeFirst();
-	}
-
-	async load(id: number) {
-		const [row] = await this.#db.selectFrom('grants').selectAll().where('id', '=', id).execute();
-		return row;
-	}
-
-	async loadDraft(id: number) {
-		const [row] = await this.#db.selectFrom('grants').selectAll().where('id', '=', id).execute();
-		return row?.state === 'draft' ? row : undefined;
-	}
-
-	async pickDraft(id: number) {
-		return (await this.#db.selectFrom('grants').selectAll().where('id', '=', id).execute()).find(
-			(row) => row.state === 'draft',
-		);
-	}
-
-	async checkDraft(id: number) {
-		const rows = () => this.#db.selectFrom('grants').selectAll().where('id', '=', id).execute();
-		return await ifDraft(await rows());
 	}
 
 	async saveState(id: number, state: string) {

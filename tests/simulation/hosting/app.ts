@@ -6,13 +6,10 @@ import { Hosting } from './contracts.ts';
 const tables = `
 	create table machines (id text primary key, state text not null, image text, peak bigint not null);
 	create table quotas (id text primary key, cores bigint not null, disks bigint not null);
-	create table ports (machine_id text primary key, port bigint not null);
 	create table audit_log (machine_id text not null);
 	insert into quotas values ('team', 0, 0)`;
 
 const Machine = z.object({ state: z.string(), peak: z.int() });
-const Last = z.object({ last: z.int() });
-
 const find = (t: Reader, id: string) => t.one(Machine)`select * from machines where id = ${id}`;
 
 const setState = (t: Writer, id: string, state: string) =>
@@ -21,13 +18,9 @@ const setState = (t: Writer, id: string, state: string) =>
 const use = (t: Writer, cores: number, disks: number) =>
 	t.run`update quotas set cores = cores + ${cores}, disks = disks + ${disks} where id = ${'team'}`;
 
-async function lastPort(t: Reader): Promise<number> {
-	return (await t.one(Last)`select coalesce(max(port), 8000) as last from ports`).last;
-}
-
 const options = { migrations: [{ name: '0001', sql: tables }] };
 
-const hosting = service(Hosting, options, ({ tx, read, saga }) => ({
+const hosting = service(Hosting, options, ({ tx, saga }) => ({
 	commands: {
 		create: ({ id }, { errors }) =>
 			saga(async (s) => {
@@ -58,17 +51,6 @@ const hosting = service(Hosting, options, ({ tx, read, saga }) => ({
 				await setState(t, id, 'deleted');
 				await use(t, -1, 0);
 			}),
-		assign: ({ id }) =>
-			tx(async (t) => {
-				const port = (await lastPort(t)) + 1;
-				await t.run`insert into ports (machine_id, port) values (${id}, ${port})`;
-			}),
-		measure: async ({ id, load }) => {
-			if ((await read((t) => find(t, id))).peak >= load) return;
-			await tx(async (t) => {
-				await t.run`update machines set peak = case when peak > ${load} then peak else ${load} end where id = ${id}`;
-			});
-		},
 	},
 }));
 

@@ -11,7 +11,5 @@ export const Hosting = contract('hosting', {
 		start: { input: Id, errors },
 		stop: { input: Id },
 		remove: { input: Id, errors },
-		assign: { input: Id },
-		measure: { input: z.object({ id: z.string(), load: z.int() }) },
 	},
 });

@@ -1,5 +1,5 @@
-// A correct app with invoices and a projection of two logs. Tests plant a bug by replacing a piece of this file.
-import { app, contract, type Reader, service, type Writer } from 'flotilla';
+// A correct app with charges and a projection of two logs. Tests plant a bug by replacing a piece of this file.
+import { app, contract, service } from 'flotilla';
 import { projection } from 'flotilla/projections';
 import { z } from 'zod';
 
@@ -22,7 +22,7 @@ export const Tests = contract('tests', {
 
 export const Office = contract('office', {
 	version: 1,
-	commands: { invoice: {}, post: {} },
+	commands: { post: {} },
 	events: { charged: { data: Test, key: 'id' } },
 });
 
@@ -65,18 +65,8 @@ const overview = projection('overview', {
 
 const officeSql = `
 	create table prices (name text primary key, cents bigint not null);
-	create table charges (test_id text not null, cents bigint not null, invoice_id text);
-	create table invoices (id text primary key, cents bigint not null);
+	create table charges (test_id text not null, cents bigint not null);
 	insert into prices values ('test', 1800)`;
-
-async function dueIn(t: Reader): Promise<number> {
-	const rows = await t.all(Due)`select cents from charges where invoice_id is null`;
-	return rows.reduce((sum, { cents }) => sum + cents, 0);
-}
-
-function mark(t: Writer, id: string) {
-	return t.run`update charges set invoice_id = ${id} where invoice_id is null`;
-}
 
 const office = service(
 	Office,
@@ -85,16 +75,8 @@ const office = service(
 		migrations: [{ name: '0001', sql: officeSql }],
 		projections: [overview],
 	},
-	(environment) => ({
+	() => ({
 		commands: {
-			invoice: async (_, { commandId: id }) => {
-				await environment.tx(async (t) => {
-					const cents = await dueIn(t);
-					if (cents === 0) return;
-					await t.run`insert into invoices values (${id}, ${cents})`;
-					await mark(t, id);
-				});
-			},
 			post: async (_, { commandId }) => {
 				const headers = { 'idempotency-key': commandId };
 				await fetch('https://post.example/oauth/token', { method: 'POST', body: GRANT });
@@ -106,7 +88,7 @@ const office = service(
 				finished: async ({ id }, { t }) => {
 					const known = await t.first(Due)`select cents from charges where test_id = ${id}`;
 					if (known) return;
-					await t.run`insert into charges select ${id}, cents, null from prices where name = 'test'`;
+					await t.run`insert into charges select ${id}, cents from prices where name = 'test'`;
 					t.emit.charged({ id });
 				},
 			},

@@ -14,8 +14,6 @@ const tips = pgTable('tips', {
 	total: integer(),
 	updatedAt: timestamp().defaultNow(),
 });
-const visits = pgTable('visits', { site: text(), door: integer(), label: text() });
-
 const db = bindDrizzle({ schema: { lockers }, casing: 'snake_case' });
 
 export default lockersApp({
@@ -36,9 +34,4 @@ export default lockersApp({
 				target: tips.jar,
 				set: { total: sql`${tips.total} + ${total}`, updatedAt: sql`now()` },
 			}),
-	noteVisit: async (t, door, label) =>
-		await db(t)
-			.insert(visits)
-			.values({ site: 'main', door, label })
-			.onConflictDoUpdate({ target: visits.door, set: { label } }),
 });

@@ -10,7 +10,6 @@ interface Tables {
 		label: string | null;
 	};
 	tips: { jar: string; total: number; updated_at: Generated<Date> };
-	visits: { site: string; door: number; label: string };
 }
 
 const db = bindKysely<Tables>();
@@ -38,11 +37,5 @@ export default lockersApp({
 					.column('jar')
 					.doUpdateSet({ total: sql`tips.total + ${total}`, updated_at: sql`now()` }),
 			)
-			.execute(),
-	noteVisit: async (t, door, label) =>
-		await db(t)
-			.insertInto('visits')
-			.values({ site: 'main', door, label })
-			.onConflict((conflict) => conflict.column('door').doUpdateSet({ label }))
 			.execute(),
 });

@@ -8,15 +8,12 @@ export interface Store {
 	setCredit(t: Writer, id: number, credit: string, least: string): Promise<unknown>;
 	set(t: Writer, id: number, values: { state: string } | { label: string }): Promise<unknown>;
 	addTip(t: Writer, amount: number): Promise<unknown>;
-	/** An upsert whose key is neither its first column nor named like one. */
-	noteVisit(t: Writer, door: number, label: string): Promise<unknown>;
 }
 
 const sql = `
 	create table lockers (
 		id serial primary key, credit numeric(8, 2) not null default 500, state text not null default 'free', label text);
-	create table tips (jar text primary key, total integer not null, updated_at timestamptz not null default now());
-	create table visits (site text not null, door integer primary key, label text not null)`;
+	create table tips (jar text primary key, total integer not null, updated_at timestamptz not null default now())`;
 
 const options = {
 	needs: { lockers: Lockers },
@@ -24,7 +21,7 @@ const options = {
 	database: { dialect: 'postgres' },
 } as const;
 
-/** An app with four bugs. The subscriber of `visited` is correct. */
+/** An app with bugs in `pay`, `tipFromVariable` and `release`. */
 export function lockersApp(store: Store): App {
 	const lockers = service(Lockers, options, ({ read, tx }) => ({
 		commands: {
@@ -35,7 +32,7 @@ export function lockersApp(store: Store): App {
 					await store.set(t, id, { label: String(crypto.getRandomValues(new Uint16Array(1))[0]) });
 					return { id };
 				}),
-			payFromStaleCredit: async ({ id, amount }) => {
+			pay: async ({ id, amount }) => {
 				const locker = await read((t) => store.find(t, id));
 				if (locker === undefined) return;
 				const left = Number(locker.credit) - amount;
@@ -55,20 +52,6 @@ export function lockersApp(store: Store): App {
 				}),
 			release: ({ id }) => tx(async (t) => void (await store.set(t, id, { state: 'free' }))),
 			block: ({ id }) => tx(async (t) => void (await store.set(t, id, { state: 'blocked' }))),
-			label: (input) =>
-				tx((t) => {
-					t.emit.labelled(input);
-					t.emit.visited({ ...input, locker: String(input.id) });
-				}),
-		},
-		on: {
-			lockers: {
-				labelled: ({ id, label }, { t }) => store.set(t, id, { label }),
-				visited: async ({ id, label }, { t }) => {
-					await store.noteVisit(t, id, label);
-					await store.addTip(t, id);
-				},
-			},
 		},
 	}));
 	return app('lockers', [lockers]);

@@ -16,7 +16,4 @@ export default lockersApp({
 	addTip: (t, total) => t.run`
 		insert into tips (jar, total) values (${'main'}, ${total})
 		on conflict (jar) do update set total = tips.total + excluded.total, updated_at = now()`,
-	noteVisit: (t, door, label) => t.run`
-		insert into visits (site, door, label) values (${'main'}, ${door}, ${label})
-		on conflict (door) do update set label = excluded.label`,
 });

@@ -34,9 +34,7 @@ const history = projection('history', {
 	},
 });
 
-const sql = `
-	create table meters (id text primary key, count bigint not null);
-	create view readings as select id, count from meters`;
+const sql = 'create table meters (id text primary key, count bigint not null)';
 
 const options = {
 	needs: { self: Meters },
@@ -49,7 +47,7 @@ const meters = service(Meters, options, ({ read, tx, log }) => ({
 	commands: {
 		pulse: async ({ id }) => {
 			return await tx(async (t) => {
-				const last = await t.first(Count)`select count from readings where id = ${id}`;
+				const last = await t.first(Count)`select count from meters where id = ${id}`;
 				const count = (last?.count ?? 0) + 1;
 				await t.run`insert into meters (id, count) values (${id}, ${count}) on conflict (id) do update set count = ${count}`;
 				t.emit.pulsed({ id });

@@ -40,7 +40,6 @@ const gates = service(Gates, gateOptions, ({ tx }) => ({
 const passTables = `
 	create table passes (id text primary key, holder text not null, state text not null, price bigint not null);
 	create table wallets (holder text primary key, "netBalance" bigint not null, busy_with text);
-	create table receipts (amount bigint not null);
 	insert into wallets values ('ada', 100, null)`;
 
 const options = {
@@ -106,18 +105,6 @@ const passes = service(Passes, options, ({ tx, read, saga, call }) => ({
 				const locker = await s.step('occupy', () => call.gates.try.occupy({ id }));
 				if (!locker.ok) throw errors.noLocker({});
 				await s.tx('end', (t) => setBusy(t, null));
-			}),
-		topUp: ({ id: { length: amount } }) =>
-			saga(async (s) => {
-				const before = await s.tx('look', (t) => store.wallet(t, 'ada'));
-				if (before.balance > 500) return;
-				await s.step('ask', () => call.gates.ping());
-				await s.tx('add', async (t) => {
-					const current = await store.wallet(t, 'ada');
-					if (current.balance > 500) return;
-					await store.addReceipt(t, amount);
-					await store.setBalance(t, 'ada', current.balance + amount);
-				});
 			}),
 		remindLater: ({ id }) =>
 			tx((t) => {

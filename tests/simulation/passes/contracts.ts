@@ -24,7 +24,6 @@ export const Passes = contract('passes', {
 		giveBack: byId,
 		enter: byId,
 		rentLocker: { ...byId, errors: { noLocker: Empty } },
-		topUp: byId,
 		remindLater: byId,
 		remind: { input: ById.extend({ atMs: z.number() }) },
 	},

@@ -16,7 +16,6 @@ const wallets = pgTable('wallets', {
 	balance: amount('netBalance'),
 	busyWith: text(),
 });
-const receipts = pgTable('receipts', { amount: amount('amount') });
 const entries = pgTable('entries', { guestId: text(), passId: text() });
 const guests = pgTable('guests', { id: text(), passes: amount('passes'), level: text() });
 const badges = pgTable('badges', { id: text(), state: text() });
@@ -44,9 +43,6 @@ export const store: Store = {
 	},
 	setBusy: async (t, holder, busyWith) => {
 		await db(t).update(wallets).set({ busyWith }).where(eq(wallets.holder, holder));
-	},
-	addReceipt: async (t, amount) => {
-		await db(t).insert(receipts).values({ amount });
 	},
 	addEntry: async (t, guestId, passId) => {
 		const result = await db(t).insert(entries).values({ guestId, passId }).onConflictDoNothing();

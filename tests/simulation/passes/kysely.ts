@@ -4,7 +4,6 @@ import type { Store } from './templates.ts';
 interface Tables {
 	passes: { id: string; holder: string; state: string; price: number };
 	wallets: { holder: string; netBalance: number; busy_with: string | null };
-	receipts: { amount: number };
 	entries: { guest_id: string; pass_id: string };
 	guests: { id: string; passes: number; level: string };
 	badges: { id: string; state: string };
@@ -44,9 +43,6 @@ export const store: Store = {
 	},
 	setBusy: async (t, holder, by) => {
 		await db(t).updateTable('wallets').set('busy_with', by).where('holder', '=', holder).execute();
-	},
-	addReceipt: async (t, amount) => {
-		await db(t).insertInto('receipts').values({ amount }).execute();
 	},
 	addEntry: async (t, guestId, passId) => {
 		const result = await db(t)

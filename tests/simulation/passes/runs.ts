@@ -61,12 +61,8 @@ export function calling(
 
 export const twoLockers: Calls = calling('rentLocker', ['rentLocker', 'ada', 'p-2']);
 
-export const racingTopUps: Calls = (world) =>
-	Promise.all(['abc', 'abcdefgh'].map((id) => calling(['topUp', 'ada', id])(world)));
-
 export const bugs = {
 	secondRefund: [" || pass.state === 'returned'", ''],
 	secondCount: ['if (changes === 0) return;', ''],
-	oldBalance: ['current.balance + amount', 'before.balance + amount'],
 	keptFee: [', { compensate: (_, t) => charge(t, -5) }', ''],
 } as const satisfies Record<string, Edit>;

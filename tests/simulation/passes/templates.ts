@@ -26,9 +26,6 @@ export const store = {
 	setBusy: async (t: Writer, holder: string, by: string | null) => {
 		await t.run`update wallets set busy_with = ${by} where holder = ${holder}`;
 	},
-	addReceipt: async (t: Writer, amount: number) => {
-		await t.run`insert into receipts values (${amount})`;
-	},
 	addEntry: async (t: Writer, guestId: string, passId: string) => {
 		const { changes } =
 			await t.run`insert into entries values (${guestId}, ${passId}) on conflict do nothing`;

@@ -1,4 +1,4 @@
-// A correct app with deadlines, a waiting list and another server. Tests plant a bug by replacing a piece of this file.
+// A correct app with deadlines and another server. Tests plant a bug by replacing a piece of this file.
 import { app, type Reader, service, type Writer } from 'flotilla';
 import { z } from 'zod';
 import { Permits } from './contracts.ts';
@@ -10,23 +10,15 @@ const stored = (ms: number): string => new Date(ms).toISOString();
 const sql = `
 	create table permits (
 		tenant text not null, id text primary key, holder text not null, state text not null, valid_until text not null);
-	create table diplomas (id text primary key, permit_id text not null, score bigint not null);
-	create table places (id text primary key, state text not null);
-	create table totals (taken bigint not null, fees bigint not null);
-	insert into totals values (0, 0)`;
+	create table diplomas (id text primary key, permit_id text not null, score bigint not null)`;
 
 const options = { needs: { self: Permits }, migrations: [{ name: '0001', sql }] };
 
-const permits = service(Permits, options, ({ tx, saga, call, currentTenant }) => {
+const permits = service(Permits, options, ({ tx, currentTenant }) => {
 	const find = (t: Reader, id: string) =>
 		t.first(Permit)`select * from permits where tenant = ${currentTenant()} and id = ${id}`;
 	const setState = async (t: Writer, id: string, state: string) => {
 		await t.run`update permits set state = ${state} where tenant = ${currentTenant()} and id = ${id}`;
-	};
-	/** The place goes to the first who waits, or becomes free. */
-	const passOn = async (t: Writer) => {
-		const next = await t.first(z.object({}))`select id from places where state = 'waiting'`;
-		if (next === undefined) await t.run`update totals set taken = taken - 1`;
 	};
 	return {
 		commands: {
@@ -73,25 +65,6 @@ const permits = service(Permits, options, ({ tx, saga, call, currentTenant }) =>
 				const headers = { 'idempotency-key': id };
 				await fetch('https://print.example/orders', { method: 'POST', headers });
 			},
-			charge: ({ amount }) =>
-				tx(async (t) => void (await t.run`update totals set fees = fees + ${amount}`)),
-			reserve: ({ id }, { errors }) =>
-				saga(async (s) => {
-					const take = async (t: Writer) => {
-						await t.run`update totals set taken = taken + 1`;
-						await t.run`insert into places values (${id}, 'pending')`;
-					};
-					await s.tx('take', take, {
-						compensate: async (_, t) => {
-							await t.run`update places set state = 'lapsed' where id = ${id}`;
-							await passOn(t);
-						},
-					});
-					await s.step('pay', () => call.self.charge({ amount: 9 }), {
-						compensateWith: ({ self }) => self.charge({ amount: -9 }),
-					});
-					throw errors.closed({});
-				}),
 		},
 		on: {
 			self: {

@@ -14,10 +14,8 @@ export const Permits = contract('permits', {
 		withdraw: ofUser,
 		grade: { ...ofUser, input: Score, auth: 'clerk' },
 		revoke: { ...ofUser, auth: 'clerk' },
-		reserve: ofUser,
 		expire: { input: ById },
 		print: { input: ById },
-		charge: { input: z.object({ amount: z.int() }) },
 	},
 	events: { graded: { data: Score, key: 'id' } },
 });

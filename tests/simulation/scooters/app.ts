@@ -1,9 +1,9 @@
-// A correct app of two services, with the harmless habits of real code: it logs what it reads, and keeps a history.
+// A correct app of two services. Tests plant a bug by replacing a piece of this file.
 import { app, contract, service } from 'flotilla';
 import { z } from 'zod';
 
 const Id = z.object({ id: z.string() });
-const Scooter = Id.extend({ owner: z.string(), status: z.string(), rides: z.int() });
+const Scooter = Id.extend({ owner: z.string(), status: z.string() });
 const Placed = Id.extend({ place: z.string(), version: z.int() });
 const Position = Placed.extend({ seenAt: z.int() });
 const own = { input: Id, errors: { forbidden: Id }, auth: 'user' } as const;
@@ -16,7 +16,6 @@ export const Scooters = contract('scooters', {
 		scrap: own,
 		approve: { input: Id, auth: 'clerk' },
 		move: { input: Placed, auth: 'clerk' },
-		ride: { input: Id, auth: 'user' },
 		expire: { input: Id },
 		deregister: { input: Id },
 	},
@@ -32,26 +31,18 @@ export const Maps = contract('maps', {
 });
 
 const tables = `
-	create table scooters (id text primary key, owner text not null, status text not null, rides bigint not null, riders bigint not null);
+	create table scooters (id text primary key, owner text not null, status text not null);
 	create table scooter_history (scooter_id text not null, action text not null, actor text not null)`;
 
 const options = { needs: { self: Scooters }, migrations: [{ name: '0001', sql: tables }] };
 
 const scooters = service(Scooters, options, (env) => {
-	const { tx, read, saga, log } = env;
+	const { tx, read } = env;
 	return {
 		commands: {
 			add: async ({ id }, { principal }) => {
-				const { total } = await read(
-					(t) =>
-						t.one(
-							z.object({ total: z.int() }),
-						)`select cast(count(*) as integer) as total from scooters`,
-				);
-				log.info('adding a scooter', { before: total });
-				await new Promise((resolve) => setTimeout(resolve, 50));
 				await tx(async (t) => {
-					await t.run`insert into scooters values (${id}, ${principal.subject}, 'pending', 0, 0) on conflict do nothing`;
+					await t.run`insert into scooters values (${id}, ${principal.subject}, 'pending') on conflict do nothing`;
 					t.enqueue.self.expire({ id }, { delayMs: 5_000 });
 				});
 			},
@@ -76,19 +67,6 @@ const scooters = service(Scooters, options, (env) => {
 						void (await t.run`update scooters set status = 'approved' where id = ${id} and status = 'pending'`),
 				),
 			move: (placed) => tx((t) => t.emit.moved(placed)),
-			ride: ({ id }) =>
-				saga(async (s) => {
-					await s.tx('start', async (t) => {
-						const row = await t.first(
-							Scooter,
-						)`update scooters set riders = riders + 1 where id = ${id} returning *`;
-						return { rides: Number(row?.rides) };
-					});
-					await s.sleep('riding', 1_000);
-					await s.tx('end', async (t) => {
-						await t.run`update scooters set riders = riders - 1, rides = rides + 1 where id = ${id}`;
-					});
-				}),
 			expire: ({ id }) =>
 				tx(async (t) => {
 					const { changes } =

@@ -1,6 +1,5 @@
-// A correct app: devices and rentals of videos. Tests plant a bug by replacing a piece of this file.
+// A correct app: rentals of videos. Tests plant a bug by replacing a piece of this file.
 import { app, service } from 'flotilla';
-import { z } from 'zod';
 import { Billing, Plans, Players } from './contracts.ts';
 import { Provider } from './provider.ts';
 
@@ -8,23 +7,11 @@ const migrationsOf = (sql: string) => [{ name: '0001', sql }];
 
 const plansOptions = {
 	needs: { billing: Billing, players: Players },
-	migrations: migrationsOf('create table devices (id text primary key, plan_id text not null)'),
+	migrations: [],
 };
 
-const plans = service(Plans, plansOptions, ({ call, saga, tx }) => ({
+const plans = service(Plans, plansOptions, ({ call, saga }) => ({
 	commands: {
-		register: ({ id, deviceId }) =>
-			tx(async (t) => {
-				const { changes } =
-					await t.run`insert into devices values (${deviceId}, ${id}) on conflict do nothing`;
-				if (changes > 0) t.emit.registered({ id, deviceId });
-			}),
-		signOut: ({ id }) =>
-			tx(async (t) => {
-				const Device = z.object({ id: z.string() });
-				const devices = await t.all(Device)`delete from devices where plan_id = ${id} returning id`;
-				t.emit.signedOut({ id, deviceIds: devices.map((device) => device.id) });
-			}),
 		rent: (rental, { errors }) =>
 			saga(async (s) => {
 				await s.step('charge', () => call.billing.charge(rental), {
@@ -57,9 +44,7 @@ const billing = service(Billing, { migrations: [] }, () => ({
 }));
 
 const playersOptions = {
-	needs: { plans: Plans },
 	migrations: migrationsOf(`
-		create table sessions (device_id text not null, plan_id text not null);
 		create table licences (rental_id text not null);
 		create table slots (rental_id text primary key, state text not null)`),
 };
@@ -75,17 +60,6 @@ const players = service(Players, playersOptions, ({ tx }) => ({
 			}),
 		freeSlot: ({ id }) =>
 			tx(async (t) => void (await t.run`update slots set state = 'free' where rental_id = ${id}`)),
-	},
-	on: {
-		plans: {
-			registered: async ({ id, deviceId }, { t }) => {
-				await t.run`insert into sessions values (${deviceId}, ${id})`;
-			},
-			signedOut: async ({ id, deviceIds }, { t }) => {
-				for (const deviceId of deviceIds)
-					await t.run`delete from sessions where plan_id = ${id} and device_id = ${deviceId}`;
-			},
-		},
 	},
 }));
 

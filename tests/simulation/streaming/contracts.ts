@@ -2,19 +2,12 @@ import { contract } from 'flotilla';
 import { z } from 'zod';
 
 const ById = z.object({ id: z.string() });
-const Device = ById.extend({ deviceId: z.string() });
 const errors = { declined: z.object({}) };
 
 export const Plans = contract('plans', {
 	version: 1,
 	commands: {
-		register: { input: Device, auth: 'user' },
-		signOut: { input: ById, auth: 'user' },
 		rent: { input: ById, errors, auth: 'user' },
-	},
-	events: {
-		registered: { data: Device, key: 'id' },
-		signedOut: { data: ById.extend({ deviceIds: z.array(z.string()) }), key: 'id' },
 	},
 });
 

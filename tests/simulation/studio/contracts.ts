@@ -7,8 +7,5 @@ export const Studio = contract('studio', {
 	version: 1,
 	commands: {
 		book: { input: z.object({ id: z.string(), pays: z.boolean() }), errors: { declined: Id } },
-		invite: { input: Id },
-		resend: { input: Id },
-		sweep: {},
 	},
 });

@@ -32,7 +32,6 @@ const seats = service(
 				tx(async (t) => {
 					await t.run`insert into charges values (${id}, ${amount})`;
 				}),
-			print: (input) => tx((t) => t.emit.printed(input)),
 		},
 		on: {
 			bookings: {
@@ -62,12 +61,6 @@ const load = (t: Reader, id: string) => t.one(Booking)`select * from bookings wh
 const queued = (t: Reader) => t.all(z.object({ id: z.string() }))`select id from queue`;
 
 const bookings = service(Bookings, options, ({ tx, read, saga, call }) => ({
-	on: {
-		seats: {
-			printed: ({ id }, { t }) =>
-				t.run`update bookings set state = 'printed' where id = ${id} and state <> 'cancelled'`,
-		},
-	},
 	commands: {
 		ping: () => {},
 		create: ({ id }) =>
@@ -86,7 +79,6 @@ const bookings = service(Bookings, options, ({ tx, read, saga, call }) => ({
 				const gone = await t.run`delete from bookings where id = ${id}`;
 				await t.run`update totals set guests = guests - ${gone.changes}`;
 			}),
-		evict: (input) => tx((t) => void t.enqueue.self.leave(input)),
 		hold: (input) => tx((t) => void t.enqueue.self.expire(input, later)),
 		expire: ({ id }) =>
 			tx(async (t) => {
@@ -109,14 +101,6 @@ const bookings = service(Bookings, options, ({ tx, read, saga, call }) => ({
 				await t.run`insert into queue (id) values (${id}) on conflict do nothing`;
 			});
 		},
-		checkIn: async ({ id }) => {
-			if ((await read((t) => load(t, id))).state !== 'new') return;
-			await tx(async (t) => {
-				const booking = await load(t, id);
-				if (booking.state !== 'new') return;
-				await t.run`update bookings set state = 'seated', period = 2 where id = ${id}`;
-			});
-		},
 		offer: ({ id }) =>
 			tx(async (t) => {
 				await t.run`insert into bookings values (${id}, 'new', 1)`;
@@ -124,8 +108,7 @@ const bookings = service(Bookings, options, ({ tx, read, saga, call }) => ({
 			}),
 		lapse: ({ id }) =>
 			tx(async (t) => {
-				const offer = await load(t, id);
-				if (offer.period > 1 || offer.state !== 'new') return;
+				if ((await load(t, id)).state !== 'new') return;
 				await t.run`update bookings set state = 'lapsed' where id = ${id}`;
 			}),
 		apply: ({ id }) => tx(async (t) => void (await t.startSaga.review({ id }, { id }))),
@@ -151,16 +134,6 @@ const bookings = service(Bookings, options, ({ tx, read, saga, call }) => ({
 			if (!seat.ok) return;
 			await tx((t) => t.emit.confirmed({ id }));
 		},
-		bookInSaga: ({ id }, { errors }) =>
-			saga(async (s) => {
-				const taken = await s.step('take', () => call.seats.try.take({ id }), {
-					compensate: async (result) => {
-						if (result.ok) await call.seats.giveBack({ id });
-					},
-				});
-				if (!taken.ok) throw errors.soldOut({ id });
-				await s.tx('confirm', (t) => t.emit.confirmed({ id }));
-			}),
 		issue: () =>
 			saga(async (s) => {
 				const id = await s.tx('draw', () => crypto.randomUUID());

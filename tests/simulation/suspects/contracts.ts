@@ -10,11 +10,9 @@ export const Seats = contract('seats', {
 	commands: {
 		take: booking,
 		giveBack: byId,
-		print: byId,
 		charge: { input: ById.extend({ amount: z.int() }) },
 		grow: { ...byId, idempotent: true },
 	},
-	events: { printed: { data: ById, key: 'id' } },
 });
 
 export const Bookings = contract('bookings', {
@@ -24,19 +22,16 @@ export const Bookings = contract('bookings', {
 		create: byId,
 		confirm: byId,
 		leave: byId,
-		evict: byId,
 		hold: byId,
 		expire: byId,
 		ask: byId,
 		queue: byId,
-		checkIn: byId,
 		offer: byId,
 		lapse: byId,
 		apply: byId,
 		review: byId,
 		withdraw: byId,
 		book: booking,
-		bookInSaga: booking,
 		issue: { ...byId, auth: 'clerk' },
 	},
 	events: { confirmed: { data: ById, key: 'id' } },

@@ -81,23 +81,33 @@ test('a lost update fails without any option, is saved, and passes once it is fi
 });
 
 test('a warning names its lines, saves no regression, and fails only with --strict', async () => {
-	await inDirectory(files, async (directory) => {
+	const guarded = racing
+		.replace('add: { errors', 'add: { input: z.object({ by: z.int().min(1).max(5) }), errors')
+		.replace('(_, { errors })', '({ by }, { errors })')
+		.replace(/n \+ 1\}/, () => `n + by} where n = \${n}`);
+	await inDirectory({ ...files, 'app.ts': guarded }, async (directory) => {
 		const few = ['--seeds', '1', '--faults', 'none'];
 		const { code, stdout } = await flotilla(directory, 'sim', ...few);
 		assert.equal(code, 0, stdout);
-		assert.match(stdout, /Seed 1 points to app\.ts:11: suspected race[\s\S]*What happened/);
-		assert.match(stdout, /read +app\.ts:11 .*\n.*\n +written +app\.ts:13 /);
+		assert.match(
+			stdout,
+			/Seed 1 points to app\.ts:13: counter@1\/add ignores that[\s\S]*What happened/,
+		);
+		assert.match(stdout, /changed +app\.ts:13 .*\n +no change +app\.ts:13 /);
 		assert.match(stdout, /Errors that were never thrown:\n +counter@1\/add:full/);
 		assert.ok(!existsSync(join(directory, 'regressions')));
 		const [, line = ''] = /Replay: +npx flotilla (.+)/.exec(stdout) ?? [];
 		const replayed = await flotilla(directory, ...line.split(' '));
-		assert.match(replayed.stdout, /warning: suspected race in counter@1\/add\n/);
+		assert.match(
+			replayed.stdout,
+			/warning: counter@1\/add ignores that a statement changed no row\n/,
+		);
 		const strict = await flotilla(directory, 'sim', ...few, '--strict', '--shrink-attempts', '0');
 		assert.equal(strict.code, 1);
 
 		// The race is still there, but the saved calls no longer reach it.
 		assert.doesNotMatch(replayed.stderr, /diverged/);
-		writeFileSync(join(directory, 'app.ts'), racing.replace('values (0)', 'values (1000)'));
+		writeFileSync(join(directory, 'app.ts'), guarded.replace('values (0)', 'values (1000)'));
 		for (const words of [line, line.replace(' --trace', '')]) {
 			const { stderr } = await flotilla(directory, ...words.split(' '));
 			assert.match(stderr, /Then it tried \d+ other interleavings/);

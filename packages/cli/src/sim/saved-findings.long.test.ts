@@ -55,14 +55,17 @@ async function simWith(
 const oneSeed = ['--seeds', '1', '--faults', 'none', '--jobs', '1'];
 
 test('a saved finding of a check that no longer exists is replayed, and passes', async () => {
-	const found = { kind: 'warning', name: 'bank@1/take does not emit bank@1/taken', message: '' };
+	const saved = (name: string) => regression({ found: { kind: 'warning', name, message: '' } });
 	const { code, stdout, stderr } = await simWith(
 		{},
-		{ 'old.json': regression({ found }) },
+		{
+			'event.json': saved('bank@1/take does not emit bank@1/taken'),
+			'order.json': saved('bank@1/take seems to rely on the order'),
+		},
 		'--strict',
 	);
 	assert.equal(code, 0, stdout + stderr);
-	assert.match(stdout + stderr, /after 1 earlier finding/);
+	assert.match(stdout + stderr, /after 2 earlier findings/);
 });
 
 test('a new bug does not replace the file of a fixed one that broke the same invariant', async () => {

@@ -4,13 +4,13 @@ import { afterPhrase, nameAt, nameOf, type Term } from 'flotilla/internal/sql';
 import { parsedSql } from '../database/parsed-sql.ts';
 import { assignedValue } from '../recording/assignments.ts';
 import { bindingsOf } from '../recording/bindings.ts';
-import { type HandlerSyntax, syntaxOf } from '../recording/handler-syntax.ts';
 import {
 	concernOtherRows,
 	identifiersOf,
 	namesRows,
 	parametersOf,
 } from '../recording/identifiers.ts';
+import { fieldKeyOf } from '../recording/known-table.ts';
 import type { Recording } from '../recording/recording.ts';
 import {
 	type Action,
@@ -21,8 +21,8 @@ import {
 	writesOf,
 } from '../recording/records.ts';
 import { storedValues, timeOf } from '../recording/stored-times.ts';
-import { fieldKeyOf } from '../recording/used-columns.ts';
 import { scalarsIn } from '../recording/values.ts';
+import { type HandlerSyntax, syntaxOf } from './handler-syntax.ts';
 import type { Suspicion } from './suspicion.ts';
 
 /** A moment at which a machine has read its wall clock. */
@@ -101,7 +101,7 @@ function orderedColumnsIn(condition: Term): { column: string; isWithInserted: bo
 
 /** A query after which a subscriber or a job has left its table alone, and whose column its code compares. */
 function comparisonsInCode(statement: RecordedStatement): readonly Comparison[] {
-	const { transaction, shape, rows = [], used } = statement;
+	const { transaction, shape, rows = [] } = statement;
 	const { cause, input, handler, subscriber, transactions } = transaction.run as HandlerRun;
 	const [row, other] = rows;
 	if (row === undefined || other !== undefined || cause === undefined) return [];
@@ -112,7 +112,7 @@ function comparisonsInCode(statement: RecordedStatement): readonly Comparison[] 
 	if (!String(code).includes('emittedAtMs') && !scalarsIn(input).some(hasTime)) return [];
 	const own = { source: cause, machine: cause.run.machine, wallMs: cause.wallMs };
 	return Object.keys(row)
-		.filter((column) => timeOf(row[column]) > own.wallMs && (used?.has(column) ?? true))
+		.filter((column) => timeOf(row[column]) > own.wallMs)
 		.filter((column) => comparesDirectly(code, column))
 		.map((column) => ({ statement, column: column.toLowerCase(), own }));
 }

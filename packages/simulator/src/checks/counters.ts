@@ -17,12 +17,6 @@ export function addsRow({ shape, statement }: RecordedStatement): boolean {
 	return !readsItself && !query.includes('exists') && !shape.known[0]?.isLog;
 }
 
-/** Like `addsRow`, for a statement that has added one this time, whatever its conditions. */
-export function hasAddedRow({ shape, changes = 0 }: RecordedStatement): boolean {
-	const { verb, assigned, known } = shape;
-	return verb === 'insert' && assigned.length === 0 && changes > 0 && !known[0]?.isLog;
-}
-
 /** The columns that a statement increments, except its revisions. */
 export function countersOf(write: RecordedStatement): readonly string[] {
 	return write.shape.incremented.filter((column) => !isRevision(write, column));

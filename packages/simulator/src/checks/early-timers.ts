@@ -13,17 +13,14 @@ export function earlyTimers(recording: Recording): Suspicion[] {
 			.filter(({ wallMs }) => wallMs < moved.toMs - SAME_TIME_MS)
 			.find(
 				(write) =>
-					changesState(write) && follows(write, moved.write) && !checks(write, moved.column),
+					changesState(write) &&
+					follows(write, moved.write) &&
+					!write.shape.compared.has(moved.column),
 			);
 		return early === undefined || isMovedAgain(moved, early, recording)
 			? []
 			: suspicionOf(moved, early);
 	});
-}
-
-/** A job that has seen the new deadline may have a reason to change the row. */
-function checks(write: RecordedStatement, column: string): boolean {
-	return write.shape.compared.has(column) || readBefore(write)?.used?.has(column) === true;
 }
 
 function follows(later: RecordedStatement, write: RecordedStatement): boolean {

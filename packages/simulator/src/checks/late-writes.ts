@@ -1,3 +1,5 @@
+import { hasPhrase } from 'flotilla/internal/sql';
+import { namesIn, parsedSql } from '../database/parsed-sql.ts';
 import {
 	assignedValue,
 	assignSameValue,
@@ -12,7 +14,6 @@ import { type HandlerRun, type RecordedStatement, writesByTable } from '../recor
 import { assignsTime } from '../recording/stored-times.ts';
 import { isState, scalarsIn } from '../recording/values.ts';
 import { counterRemedyOf, movedColumnsOf } from './counters.ts';
-import { mayHaveSeen } from './seen-changes.ts';
 import type { Suspicion } from './suspicion.ts';
 
 /**
@@ -56,8 +57,7 @@ function updatesBefore(write: RecordedStatement): readonly RecordedStatement[] {
 
 /** Whether an update has a condition on what has changed, or returns it to the handler. */
 function looksAt(update: RecordedStatement, { shape }: RecordedStatement): boolean {
-	const isReturned = (column: string): boolean =>
-		returnedValue(update, column) !== undefined && (update.used?.has(column) ?? true);
+	const isReturned = (column: string): boolean => returnedValue(update, column) !== undefined;
 	return shape.assigned.some((column) => update.shape.compared.has(column) || isReturned(column));
 }
 
@@ -80,6 +80,15 @@ function mayHaveChecked(write: RecordedStatement, change: RecordedStatement): bo
 			({ order, shape }) => order < write.order && shape.verb === 'select' && !shape.isPlatform,
 		)
 		.some((query) => readsOthers(query) || mayHaveSeen(query, change));
+}
+
+/** Whether the result of a query may have shown its handler an earlier change. */
+function mayHaveSeen({ shape, statement }: RecordedStatement, change: RecordedStatement): boolean {
+	const { verb, target, assigned } = change.shape;
+	if (!shape.tables.includes(target as string)) return false;
+	const { tokens } = parsedSql(statement.strings);
+	if (shape.hasView || verb !== 'update' || hasPhrase(tokens, '*')) return true;
+	return namesIn(tokens).some((name) => assigned.includes(name));
 }
 
 function isOverwritten(other: RecordedStatement, write: RecordedStatement): boolean {

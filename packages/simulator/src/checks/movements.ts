@@ -5,9 +5,9 @@ import { computedChangeOf, countersOf } from './counters.ts';
 /** A change that another write can reverse. */
 export interface Movement {
 	readonly write: RecordedStatement;
-	/** A table and one of its numbers; or a table alone, whose rows are occupied and freed. */
+	/** A table and one of its numbers. */
 	readonly resource: string;
-	/** 1 raises the number or occupies a row, -1 does the opposite. */
+	/** 1 raises the number, and -1 lowers it. */
 	readonly direction: number;
 }
 
@@ -33,7 +33,7 @@ function differenceOf(write: RecordedStatement, column: string): number {
 }
 
 /** The change of a number in each row, if a write adds or subtracts nothing but one value. Otherwise 0. */
-export function certainChangeOf(write: RecordedStatement, column: string): number {
+function certainChangeOf(write: RecordedStatement, column: string): number {
 	const sum = sumOf(write, column);
 	const isCertain =
 		!write.shape.incremented.includes(column) || (sum?.isPlain && sum.amount !== undefined);

@@ -27,8 +27,6 @@ export interface Suspicion {
 	readonly name: string;
 	/** Whether it breaks a promise to a caller, so that it is a failure instead of a warning. */
 	readonly isCertain?: boolean;
-	/** Whether another one of its name is a better example, if there is one. */
-	readonly isWeak?: boolean;
 	readonly summary: string;
 	/** The lines that take part, each with its role. A comment at any of those that are `isOwn` dismisses it. */
 	readonly lines: readonly SuspectLine[];

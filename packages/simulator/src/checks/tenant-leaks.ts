@@ -1,5 +1,6 @@
 import type { SqlRow } from 'flotilla/engine';
 import { parametersOf } from '../recording/identifiers.ts';
+import { fieldKeyOf } from '../recording/known-table.ts';
 import type { Recording } from '../recording/recording.ts';
 import {
 	type HandlerRun,
@@ -14,7 +15,6 @@ import {
 	tenantOf,
 	tenantTablesOf,
 } from '../recording/tenant-tables.ts';
-import { fieldKeyOf } from '../recording/used-columns.ts';
 import { scalarsIn } from '../recording/values.ts';
 import type { Suspicion } from './suspicion.ts';
 

@@ -10,31 +10,21 @@ import { doubleCounts } from './double-counts.ts';
 import { droppedSignals } from './dropped-signals.ts';
 import { droppedWrites } from './dropped-writes.ts';
 import { earlyTimers } from './early-timers.ts';
-import { Endings } from './endings.ts';
-import { eventOrder } from './event-order.ts';
-import { idleCompensations } from './idle-compensations.ts';
 import { ignoredConflicts } from './ignored-conflicts.ts';
 import { ignoredGuards } from './ignored-guards.ts';
 import { impureTransactions } from './impure-transactions.ts';
-import { incompleteCompensations } from './incomplete-compensations.ts';
 import { lateWrites } from './late-writes.ts';
 import { lostRequests } from './lost-requests.ts';
 import { lostTimers } from './lost-timers.ts';
-import type { LostUpdates } from './lost-updates.ts';
 import { needsMadeUpTenants } from './made-up-tenants.ts';
-import { needlessCompensations } from './needless-compensations.ts';
 import { partialEffects } from './partial-effects.ts';
 import { randomSagas } from './random-sagas.ts';
 import { repeatedEffects } from './repeated-effects.ts';
-import { staleAllocations } from './stale-allocations.ts';
-import { staleCaches } from './stale-caches.ts';
-import { staleSteps } from './stale-steps.ts';
 import type { SuspectLine, Suspicion } from './suspicion.ts';
 import { tenantLeaks } from './tenant-leaks.ts';
 import { unexecutedQueries } from './unexecuted-queries.ts';
 import { unknownOutcomes } from './unknown-outcomes.ts';
 import { unreleasedLocks } from './unreleased-locks.ts';
-import { wrongAmounts } from './wrong-amounts.ts';
 
 /**
  * Runs the checks on the recording of a run that has ended, and leaves out what comments dismiss. So each check returns all lines
@@ -42,39 +32,18 @@ import { wrongAmounts } from './wrong-amounts.ts';
  *
  * @param isComplete Whether all work has ended. Otherwise a compensation may be yet to come.
  */
-export function suspicionsOf(
-	parts: {
-		readonly recording: Recording;
-		readonly lostUpdates: LostUpdates;
-		readonly sources: Sources;
-	},
-	isComplete: boolean,
-): readonly Suspicion[] {
-	const { recording, lostUpdates, sources } = parts;
-	const endings = new Endings(recording);
+export function suspicionsOf(recording: Recording, isComplete: boolean): readonly Suspicion[] {
+	const { sources } = recording;
 	return [
 		...unexecutedQueries(recording, sources),
-		...lostUpdates.suspicions.toSorted((left, right) => Number(left.isWeak) - Number(right.isWeak)),
 		// Before the missing compensation that it causes.
 		...unknownOutcomes(recording),
-		...(isComplete
-			? [
-					...partialEffects(recording),
-					...idleCompensations(recording),
-					...incompleteCompensations(recording, endings),
-					...wrongAmounts(recording, endings),
-				]
-			: []),
-		...needlessCompensations(recording),
+		...(isComplete ? partialEffects(recording) : []),
 		...callsAfterCommit(recording),
 		...randomSagas(recording),
 		...repeatedEffects(recording),
 		...doubleCounts(recording),
-		...staleCaches(recording),
-		...staleAllocations(recording),
-		...eventOrder(recording),
 		...lateWrites(recording),
-		...staleSteps(recording),
 		...aliasedRows(recording),
 		...earlyTimers(recording),
 		...lostTimers(recording),

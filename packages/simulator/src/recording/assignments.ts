@@ -75,14 +75,6 @@ export function conditionHas(
 	{ statement }: Pick<RecordedStatement, 'statement'>,
 	text: string,
 ): boolean {
-	return conditionStringsOf({ statement }).includes(text);
-}
-
-/** The strings in the condition of a statement, whether they are parameters or literals. */
-export function conditionStringsOf({
-	statement,
-}: Pick<RecordedStatement, 'statement'>): readonly string[] {
-	return parsedSql(statement.strings)
-		.condition.map((token) => constantOf([token], statement.values))
-		.filter((value) => typeof value === 'string');
+	const { condition } = parsedSql(statement.strings);
+	return condition.some((token) => constantOf([token], statement.values) === text);
 }

@@ -1,5 +1,9 @@
 import type { Table } from '../database/table-uses.ts';
-import { fieldKeyOf } from './used-columns.ts';
+
+/** Makes `balance_minor` and `balanceMinor` equal. */
+export function fieldKeyOf(name: string): string {
+	return name.replaceAll('_', '').toLowerCase();
+}
 
 /** A table as its catalogue declares it, and as the statements of a run have used it so far. Names are in lower case. */
 export class KnownTable {

@@ -2,7 +2,6 @@ import type { Contract, Service } from 'flotilla';
 import { mapped } from '../kernel/collections.ts';
 import { captureCallSite } from './call-site.ts';
 import type { Members, Method } from './members.ts';
-import { withUsedColumns } from './recorded-read.ts';
 import type { Recording } from './recording.ts';
 import {
 	type Action,
@@ -35,8 +34,6 @@ export class RecordedHandles {
 	/** Changes the handle itself, because query libraries recognise it by identity. */
 	transaction(t: Members): Members {
 		const { contract } = this.#service;
-		const { onRead, scope } = this.#recording;
-		if (onRead && scope.transaction) withUsedColumns(t, scope.transaction);
 		watchBindings(t, this.#recording);
 		const { emit, enqueue, cancelJob, startSaga, signal, cancelSaga } = t as Record<
 			string,
@@ -146,21 +143,15 @@ export class RecordedHandles {
 				part(`in the compensation of '${name}'`, () =>
 					(compensate as Method)(result, withHandle(handle)),
 				);
-			const stepKey = `${attempt.key} ${name} ${count}`;
-			const working = (handle: Members): unknown => {
-				const result = (work as Method)(withHandle(handle));
-				recording.stepResults.returning(stepKey, result, recording.scope.run?.transactions ?? []);
-				return result;
-			};
-			const outcome = begin(
+			return begin(
 				name,
-				withTextOf(work, (handle: Members) => part(`in step '${name}'`, () => working(handle))),
+				withTextOf(work, (handle: Members) =>
+					part(`in step '${name}'`, () => (work as Method)(withHandle(handle))),
+				),
 				typeof compensate === 'function'
 					? { ...(options as object), compensate: compensating }
-					: withCompensationSite(options, cause),
+					: options,
 			);
-			recording.stepResults.arriving(stepKey, outcome);
-			return outcome;
 		};
 	}
 
@@ -194,24 +185,6 @@ export class RecordedHandles {
 			return this.#recording.ending(action, perform);
 		};
 	}
-}
-
-/** The command of `compensateWith` runs later from the journal, with a stack that does not show who has chosen its input. */
-function withCompensationSite(options: unknown, step: Action | undefined): unknown {
-	const { compensateWith } = (options ?? {}) as Members;
-	if (typeof compensateWith !== 'function' || step === undefined) return options;
-	const noting = (_name: string, choose: unknown) => (input: unknown) => {
-		step.compensationSite = captureCallSite();
-		return (choose as Method)(input);
-	};
-	return {
-		...(options as object),
-		compensateWith: (needs: Members, result: unknown) =>
-			compensateWith(
-				mapped(needs, (_need, commands) => mapped(commands as Members, noting)),
-				result,
-			),
-	};
 }
 
 /** Gives a wrapper the text of the code that it wraps, by which the platform tells the versions of a saga apart. */

@@ -108,7 +108,7 @@ class RecordedService {
 			(work: (t: Members) => unknown, options: unknown) => {
 				const begin = open as Open;
 				if (!recording.isOn) return begin(work, options);
-				const scope = { ...recording.scope, site: captureCallSite(), callback: work };
+				const scope = { ...recording.scope, site: captureCallSite() };
 				const { run } = scope;
 				if (run !== undefined && open === tx) run.pendingSite = scope.site;
 				const perform = (t: Members): unknown => {

@@ -19,7 +19,6 @@ import {
 } from './records.ts';
 import { addAction, addTransaction, SideRuns } from './side-runs.ts';
 import type { Sources } from './sources.ts';
-import { StepResults } from './step-results.ts';
 import { TableTraits } from './table-traits.ts';
 
 /** The place of the running code. */
@@ -32,16 +31,6 @@ export interface Scope {
 	readonly transaction?: RecordedTransaction | undefined;
 	/** See `RecordedStatement.share`. */
 	readonly share?: RecordedTransaction | undefined;
-	/** The function that the app has passed to that `tx` or `read`. */
-	readonly callback?: unknown;
-}
-
-/** Follows a recording while it grows. It must not throw. */
-export interface RecordingListener {
-	/** A query of the app has returned. */
-	read(statement: RecordedStatement): void;
-	/** The transactions of one commit, in their order. */
-	committed(transactions: readonly RecordedTransaction[]): void;
 }
 
 type GivenRun = Omit<HandlerRun, 'startMs' | 'actions' | 'transactions'>;
@@ -66,12 +55,9 @@ const scopes = new AsyncLocalStorage<Scope>();
 export class Recording {
 	/** The number of handlers and commits so far. */
 	activity = 0;
-	/** For a workload, whose runs are always recorded. Unlike a listener, it may take part in the run. */
+	/** For a workload, whose runs are always recorded. It may take part in the run. */
 	onCommit: ((transaction: RecordedTransaction) => void) | undefined;
-	/**
-	 * Takes the finished `read` of a command, and returns a delay for its result in milliseconds. While it is set, the recording
-	 * also notes which columns handlers use.
-	 */
+	/** Takes the finished `read` of a command, and returns a delay for its result in milliseconds. */
 	onRead: ((run: HandlerRun, snapshot: RecordedTransaction) => number) | undefined;
 	/** Takes a handler that is about to begin a transaction or a snapshot, in its process. That waits for the result, if there is one. */
 	onBegin: ((run: HandlerRun, kind: TransactionKind) => Promise<void> | undefined) | undefined;
@@ -89,7 +75,6 @@ export class Recording {
 	readonly prepared: Map<string, RecordedTransaction> = new Map();
 	readonly sources: Sources;
 	readonly traits: TableTraits = new TableTraits();
-	readonly stepResults: StepResults = new StepResults();
 	readonly projections: ProjectionRuns = new ProjectionRuns();
 	readonly sideRuns: SideRuns = new SideRuns();
 	/** The calls of `world.skipTime`. */
@@ -105,7 +90,7 @@ export class Recording {
 	readonly #causes = new Map<string, Action[]>();
 	readonly #statements = new WeakMap<SqlStatement, RecordedStatement>();
 	readonly #listed = new WeakSet<RecordedTransaction>();
-	#listener: RecordingListener | undefined;
+	#isOn = false;
 	#order = 0;
 
 	constructor(kernel: Kernel, sources: Sources) {
@@ -114,7 +99,7 @@ export class Recording {
 	}
 
 	get isOn(): boolean {
-		return this.#listener !== undefined;
+		return this.#isOn;
 	}
 
 	get runs(): readonly HandlerRun[] {
@@ -130,8 +115,8 @@ export class Recording {
 		return scopes.getStore() ?? {};
 	}
 
-	start(listener: RecordingListener): void {
-		this.#listener = listener;
+	start(): void {
+		this.#isOn = true;
 		this.#kernel.onDraw = (value) => this.#drawn(value);
 		this.#kernel.onTimeout = (timeout) => this.#timeoutSet(timeout);
 	}
@@ -338,7 +323,6 @@ export class Recording {
 		if (transactions.length === 0) return;
 		for (const transaction of transactions) transaction.committedMs = this.#kernel.nowMs;
 		if (transactions.some(({ run }) => run !== undefined)) this.activity++;
-		this.#listener?.committed(transactions);
 		for (const transaction of transactions) this.onCommit?.(transaction);
 	}
 
@@ -371,7 +355,6 @@ export class Recording {
 	#returned(recorded: RecordedStatement, result: SqlResult): void {
 		// Reading a lazy result would make its function run again.
 		if (result.isLazy !== true) recorded.changes ??= result.changes;
-		if (recorded.shape.verb === 'select') this.#listener?.read(recorded);
 		if (!recorded.shape.isPlatform) this.onResult?.(recorded);
 	}
 }

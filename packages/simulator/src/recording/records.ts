@@ -4,7 +4,6 @@ import type { Operation } from 'flotilla/internal';
 import type { Timeout } from '../kernel/kernel.ts';
 import type { BindingSite, CallSite } from './call-site.ts';
 import type { SqlShape } from './sql-shape.ts';
-import type { UsedColumns } from './used-columns.ts';
 
 /** Whether a transaction is a snapshot, or may write. */
 export type TransactionKind = 'read' | 'write';
@@ -119,8 +118,6 @@ export interface Action {
 	readonly wallMs: number;
 	/** Grows with each action and statement of a simulation. */
 	readonly order: number;
-	/** Where the `compensateWith` of a step has chosen its command. */
-	compensationSite?: CallSite;
 	/** The runs that it has caused. */
 	readonly effects: HandlerRun[];
 	end?: Ending;
@@ -183,8 +180,6 @@ export interface RecordedStatement {
 	/** When a server ran it; `atMs` is when the handler issued it. Absent for an embedded database. */
 	ranMs?: number;
 	rows?: readonly SqlRow[];
-	/** Absent if any column may matter to its handler. */
-	used?: UsedColumns | undefined;
 	/** Absent until it has run. */
 	changes?: number;
 	error?: unknown;
@@ -282,11 +277,6 @@ export function hasResponded({ end }: HandlerRun | Action): boolean {
 /** Whether the handler has run again for the same cause. A transaction that runs again takes its actions with it. */
 export function isSuperseded(run: HandlerRun): boolean {
 	return (run.cause?.effects.findLast(({ key }) => key === run.key) ?? run) !== run;
-}
-
-/** Whether a run has used neither its database nor another service. */
-export function isFromMemory({ transactions, actions }: HandlerRun): boolean {
-	return transactions.length + actions.length === 0;
 }
 
 /** Whether a request is not idempotent by its method. @param target That of its action. */

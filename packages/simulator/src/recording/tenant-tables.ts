@@ -3,9 +3,9 @@ import { namesIn, parsedSql } from '../database/parsed-sql.ts';
 import { memoized } from '../kernel/collections.ts';
 import { bindingsOf } from './bindings.ts';
 import { isKeyOf } from './identifiers.ts';
+import { fieldKeyOf } from './known-table.ts';
 import type { Recording } from './recording.ts';
 import type { RecordedStatement } from './records.ts';
-import { fieldKeyOf } from './used-columns.ts';
 
 interface Cell {
 	/** Empty if it is unknown. */

@@ -1,7 +1,6 @@
 import type { App } from 'flotilla';
 import type { SqlRow, SqlStatement } from 'flotilla/engine';
 import { isDismissed } from '../checks/dismissals.ts';
-import { LostUpdates } from '../checks/lost-updates.ts';
 import { withTenantRemedy } from '../checks/made-up-tenants.ts';
 import type { Suspicion } from '../checks/suspicion.ts';
 import { failureOf, suspicionsOf } from '../checks/verdicts.ts';
@@ -70,7 +69,6 @@ export class Observer {
 	readonly coverage: Coverage;
 	readonly evidence: Evidence = new Evidence();
 	readonly #parts: ObserverParts;
-	readonly #lostUpdates: LostUpdates;
 	/** By the name of the check. */
 	readonly #evaluations = new Map<string, Evaluation>();
 	/** By the name of the check, for its last evaluation that has ended. */
@@ -88,20 +86,14 @@ export class Observer {
 		const sources = new Sources(parts.options.replacements, parts.appUrls);
 		this.recording = new Recording(parts.kernel, sources);
 		this.coverage = new Coverage(parts.app, parts.rows);
-		this.#lostUpdates = new LostUpdates(parts.rows);
 		if (parts.options.entries || parts.options.warnings || parts.options.oracles)
-			this.#startRecording();
-		if (parts.options.warnings) this.recording.onRead = () => 0;
-	}
-
-	#startRecording(): void {
-		this.recording.start(this.#lostUpdates);
+			this.recording.start();
 	}
 
 	/** Switches on the built-in checks. */
 	startChecks(log: CallLog): void {
 		this.#logs.push(log);
-		this.#startRecording();
+		this.recording.start();
 	}
 
 	/** Wraps the app of a process. */
@@ -252,10 +244,7 @@ export class Observer {
 		const { options, appUrlOf } = this.#parts;
 		const { sources } = recording;
 		const isComplete = given.every(({ kind }) => kind === 'eventually');
-		const suspicions = suspicionsOf(
-			{ recording, lostUpdates: this.#lostUpdates, sources },
-			isComplete,
-		);
+		const suspicions = suspicionsOf(recording, isComplete);
 		const reported = firstOfEach(this.#reported(suspicions));
 		const found = reported.map((suspicion) => failureOf(suspicion, sources));
 		const warned = [...this.#warnings.values()];

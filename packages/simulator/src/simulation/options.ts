@@ -79,7 +79,7 @@ export interface SimulateOptions {
 	 */
 	readonly focus?: string;
 	/**
-	 * Whether to look for warnings, such as lost updates, in the calls of a scenario of your own too. A generated workload
+	 * Whether to look for warnings, such as ignored conditions, in the calls of a scenario of your own too. A generated workload
 	 * always does. `strict` sets it. Default: `false`.
 	 */
 	readonly warnings?: boolean;

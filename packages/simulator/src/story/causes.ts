@@ -20,10 +20,10 @@ import {
 } from '../recording/records.ts';
 import { shapeOf } from '../recording/sql-shape.ts';
 import { isState } from '../recording/values.ts';
-import { identifiersIn, isKeyColumn } from '../recording/word-lists.ts';
 import { duplicateOf } from './duplicates.ts';
 import type { CheckRead } from './evidence.ts';
 import { type Stalled, stalledWork } from './stalled.ts';
+import { identifiersIn, isKeyColumn } from './word-lists.ts';
 
 /** A check of the scenario that could not run. The app has no part in its story. */
 interface BrokenCheck {

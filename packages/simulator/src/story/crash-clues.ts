@@ -3,7 +3,7 @@ import type { Failure } from '../kernel/assertions.ts';
 import type { Recording } from '../recording/recording.ts';
 import { type HandlerRun, hasEffect } from '../recording/records.ts';
 import type { Sources } from '../recording/sources.ts';
-import { identifiersIn } from '../recording/word-lists.ts';
+import { identifiersIn } from './word-lists.ts';
 
 /** Returns the identifiers of the row that a handler could not decode; none for another error. */
 export function invalidRowOf({ transactions }: HandlerRun, error: unknown): readonly string[] {

@@ -1,6 +1,6 @@
 import type { SqlRow, SqlStatement } from 'flotilla/engine';
 import { isPromise } from '../kernel/assertions.ts';
-import { identifiersIn, isKeyColumn } from '../recording/word-lists.ts';
+import { identifiersIn, isKeyColumn } from './word-lists.ts';
 
 /** A query of a check on the committed data. */
 export interface CheckRead {

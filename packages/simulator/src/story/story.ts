@@ -22,10 +22,10 @@ import {
 } from '../recording/records.ts';
 import { replaysOf } from '../recording/sagas.ts';
 import type { SourceLocation, Sources } from '../recording/sources.ts';
-import { isTimeOfChange } from '../recording/word-lists.ts';
 import { callerText } from './caller-text.ts';
 import type { Causes } from './causes.ts';
 import { abridged, withColumnsFirst } from './library-sql.ts';
+import { isTimeOfChange } from './word-lists.ts';
 
 /** One line of the story of a finding. */
 export interface StoryStep {

@@ -4,7 +4,6 @@ import type { Operation } from 'flotilla/internal';
 import { addApiDouble } from '../machine/api-doubles.ts';
 import { doubleExample, originOf, resourceOf, type WebDoubles } from '../machine/web-doubles.ts';
 import { type CallSite, captureCallSite, linesOf } from '../recording/call-site.ts';
-import { withoutMessages } from '../recording/logged-fields.ts';
 import type { Recording } from '../recording/recording.ts';
 import {
 	type Action,
@@ -30,6 +29,8 @@ const STATUS = ['status', 'statusText'] as const;
 
 /** The call of a log begins and ends within this many lines of its argument. */
 const MESSAGE_LINES = 8;
+const LOG = String.raw`\b(?:log|logger|console)\.(?:trace|debug|info|log|warn|error)`;
+const MESSAGE = new RegExp(String.raw`(?:${LOG}|\bnew Error)\((?:[^()]|\([^()]*\))*\)`, 'g');
 
 /** Takes the response to the double, which knows nothing of the handler that has sent the request. */
 const GUESS_HEADER = 'flotilla-guess';
@@ -212,4 +213,9 @@ function guessing(operation: Operation, values: Inputs): () => unknown {
 	return async function* () {
 		yield guess();
 	};
+}
+
+/** Removes the calls of a log and the messages of plain errors from a piece of code. Its lines stay. */
+function withoutMessages(code: string): string {
+	return code.replaceAll(MESSAGE, (message) => message.replaceAll(/.+/g, ''));
 }

@@ -1,5 +1,5 @@
-import { isCalledOff } from '../recording/word-lists.ts';
 import { wordsOf } from './names.ts';
+import { isCalledOff } from './word-lists.ts';
 
 /** The basis of the values of one guessed response. */
 export interface Guess {

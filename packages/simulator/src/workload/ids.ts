@@ -1,6 +1,6 @@
 import type { Operation } from 'flotilla/internal';
 import { memoized } from '../kernel/collections.ts';
-import { identifiersIn } from '../recording/word-lists.ts';
+import { identifiersIn } from '../story/word-lists.ts';
 import type { AliasNames } from './aliases.ts';
 import { asObject, type Entity, isScalar, type Scalar } from './entity.ts';
 import type { Schema } from './literals.ts';

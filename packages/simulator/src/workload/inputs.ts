@@ -1,5 +1,4 @@
 import { type Operation, resolveReference } from 'flotilla/internal';
-import { isStateColumn } from '../recording/word-lists.ts';
 import type { AliasNames } from './aliases.ts';
 import type { Choices, Weighted } from './choices.ts';
 import type { Entity, Scalar } from './entity.ts';
@@ -16,6 +15,7 @@ import {
 	topicOf,
 	wordsOf,
 } from './names.ts';
+import { isStateColumn } from './word-lists.ts';
 
 /** The material for one input. */
 export interface Material {

@@ -7,7 +7,7 @@ import {
 	writesOf,
 } from '../recording/records.ts';
 import { scalarsIn } from '../recording/values.ts';
-import { isKeyColumn } from '../recording/word-lists.ts';
+import { isKeyColumn } from '../story/word-lists.ts';
 import type { Choices } from './choices.ts';
 
 /** Such a row may hold something scarce, which the other calls then lack. */

@@ -1,6 +1,6 @@
 import { bindingsOf } from '../recording/bindings.ts';
+import { fieldKeyOf } from '../recording/known-table.ts';
 import { type RecordedStatement, rootOf } from '../recording/records.ts';
-import { fieldKeyOf } from '../recording/used-columns.ts';
 import { fieldsWith } from './entity.ts';
 
 /**

@@ -1,7 +1,6 @@
 import type { Operation } from 'flotilla/internal';
 import { missingScope } from 'flotilla/internal';
 import { textOf } from '../recording/recording.ts';
-import { isCancelled } from '../recording/word-lists.ts';
 import type { Exchange } from '../scenario/call-monitor.ts';
 import { type AliasNames, withAliases } from './aliases.ts';
 import { asObject, type Entity, isScalar, type Scalar } from './entity.ts';
@@ -9,6 +8,7 @@ import { Ids } from './ids.ts';
 import { deletes, ends, type Field, isKey, topicOf, wordsOf } from './names.ts';
 import { type Source, Sources } from './sources.ts';
 import type { StateChange } from './state-changes.ts';
+import { isCancelled } from './word-lists.ts';
 
 /** The history of an id, as far as it predicts whether an operation succeeds for it. */
 export interface Stage {

@@ -1,6 +1,6 @@
-import { isDenial } from '../recording/word-lists.ts';
 import type { Choices } from './choices.ts';
 import type { Roles } from './sources.ts';
+import { isDenial } from './word-lists.ts';
 
 interface Tally {
 	yes: number;

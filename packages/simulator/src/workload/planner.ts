@@ -1,7 +1,6 @@
 import { messageOf } from '../kernel/assertions.ts';
 import type { RecordedStatement, RecordedTransaction } from '../recording/records.ts';
 import { errorOf } from '../recording/records.ts';
-import { isDenial } from '../recording/word-lists.ts';
 import type { Exchange } from '../scenario/call-monitor.ts';
 import type { WorkloadOptions } from '../scenario/workload-options.ts';
 import type { Aliases } from './aliases.ts';
@@ -27,6 +26,7 @@ import { problemOf, shortNameOf, type Target } from './targets.ts';
 import { isBeginning, type Transition, Transitions } from './transitions.ts';
 import { UniqueFields } from './unique-fields.ts';
 import type { UsersParts } from './users.ts';
+import { isDenial } from './word-lists.ts';
 import type { WorkloadWorld } from './workload-world.ts';
 
 /** A call with the decisions behind it. */

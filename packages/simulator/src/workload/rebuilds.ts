@@ -6,7 +6,7 @@ import type { Projection } from 'flotilla/projections';
 import type { ReadRows } from '../kernel/assertions.ts';
 import { textOf } from '../recording/recording.ts';
 import type { RecordedStatement } from '../recording/records.ts';
-import { identifiersIn } from '../recording/word-lists.ts';
+import { identifiersIn } from '../story/word-lists.ts';
 import type { WorkloadWorld } from './workload-world.ts';
 
 /** How much later the rebuild happens, so that a handler that reads the clock gets another day. */

@@ -2,7 +2,7 @@ import { assignedValue } from '../recording/assignments.ts';
 import { bindingsOf } from '../recording/bindings.ts';
 import { outermostOf, type RecordedTransaction, writesOf } from '../recording/records.ts';
 import { isState } from '../recording/values.ts';
-import { identifiersIn, isKeyColumn } from '../recording/word-lists.ts';
+import { identifiersIn, isKeyColumn } from '../story/word-lists.ts';
 import type { Scalar } from './entity.ts';
 import { type Field, wordsOf } from './names.ts';
 

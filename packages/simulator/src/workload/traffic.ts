@@ -1,4 +1,3 @@
-import { isDenial } from '../recording/word-lists.ts';
 import type { World } from '../scenario/scenario.ts';
 import { type Callers, type Outcome, runKeyOf } from './callers.ts';
 import type { Choices } from './choices.ts';
@@ -6,6 +5,7 @@ import type { Entity } from './entity.ts';
 import type { Plan, Planner } from './planner.ts';
 import type { CallLog, RacedRead } from './script/call-log.ts';
 import type { Target } from './targets.ts';
+import { isDenial } from './word-lists.ts';
 
 const USERS = 3;
 /** How long a user waits for a response before it continues with something else. */

@@ -1,14 +1,12 @@
-import { STALE_MIN_MS } from '../checks/stale-caches.ts';
 import { movedDeadlines, SAME_TIME_MS } from '../recording/moved-deadlines.ts';
 import type { HandlerRun, RecordedTransaction } from '../recording/records.ts';
 import type { WorkloadOptions } from '../scenario/workload-options.ts';
 import { Aliases } from './aliases.ts';
 import type { Backlog, Timer } from './backlog.ts';
 import { BusyLoops } from './busy-loops.ts';
-import { Callers, type PlannedCall } from './callers.ts';
+import { Callers } from './callers.ts';
 import { Choices } from './choices.ts';
 import { drain } from './drain.ts';
-import { earlierQueries } from './earlier-queries.ts';
 import { GeneratedUsers } from './generated-users.ts';
 import { fireLongTimeouts } from './long-timeouts.ts';
 import { checkRebuilds } from './rebuilds.ts';
@@ -80,7 +78,6 @@ export class Workload {
 			this.#users.returned?.(statement);
 		};
 		await this.#users.run();
-		await this.#revisitCaches();
 		await this.#visitOldDeadlines();
 		await fireLongTimeouts(this.#host);
 		await this.#runOutTimers();
@@ -103,19 +100,6 @@ export class Workload {
 		// The first step of a saga usually checks what its last one relies on. The steps between them are delay enough.
 		if (kind === 'step' && cause !== undefined && cause.run.actions[0] === cause)
 			this.#users.read(cause.run, transaction);
-	}
-
-	/** Repeats one call of each query to see whether it has a cache. If so, repeats its others on the next day. */
-	async #revisitCaches(): Promise<void> {
-		const { world, recording } = this.#host;
-		const queries = () => earlierQueries(recording, this.#targets);
-		// Concurrent calls spread over the instances.
-		const sendTwice = (call: PlannedCall) =>
-			Promise.all([call, call].map((one) => this.#callers.send(one, false)));
-		await Promise.all(queries().flatMap(({ calls }) => calls.slice(0, 1).map(sendTwice)));
-		const cached = queries().filter(({ isCached }) => isCached);
-		if (cached.length > 0) world.skipTime(STALE_MIN_MS);
-		for (const call of cached.flatMap(({ calls }) => calls)) await sendTwice(call);
 	}
 
 	/** The job of a postponed deadline is only too early if time stops between the old one and the new one. */

@@ -11,7 +11,7 @@ import {
 	writesOf,
 } from '../../recording/records.ts';
 import { tenantOf } from '../../recording/tenant-tables.ts';
-import { identifiersIn } from '../../recording/word-lists.ts';
+import { identifiersIn } from '../../story/word-lists.ts';
 import type { CallLog } from './call-log.ts';
 import type { ScriptedCall } from './script.ts';
 

@@ -17,6 +17,7 @@ const invalid = "await t.signal(id, 'limit', { amount });\n";
 
 testCases((code) => run(calls, { change: inTx(code), review }), {
 	warning: "cards@1/review drops the signal 'limit'",
+	isCertain: true,
 	lines: /^.*\n +sent .*\{ amount \}.*\n +awaited .*s\.wait/,
 	// Without a valid signal after it, the saga fails, which is a finding.
 	bugs: {
@@ -25,6 +26,7 @@ testCases((code) => run(calls, { change: inTx(code), review }), {
 		'a wrong signal between two valid ones': start + valid + invalid + valid,
 	},
 	idioms: {
+		'a wrong signal with a reason': `${start}// flotilla-ignore dropped-signal: harmless\n${invalid}${valid}`,
 		'a valid signal': start + valid,
 		'a signal whose saga never starts': invalid,
 	},

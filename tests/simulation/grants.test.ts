@@ -87,12 +87,16 @@ describe('a write of a query library', () => {
 
 	function runWith(code: string): Promise<Report> {
 		return run(
-			(world) => world.client(Grants, { principal }).remind({ grant: 1 }),
+			async (world) => {
+				await world.client(Grants, { principal }).remind({ grant: 1 });
+				// Only a generated workload fails for a built-in check.
+				await world.runWorkload({ calls: 1, exclude: ['grants.remind'] });
+			},
 			[['void (await read((t) => repo(t).find(grant)))', `tx(async (t) => {\n${code}\n})`]],
 		);
 	}
 
-	test('gets a warning if it is never executed', async () => {
+	test('fails the run if it is never executed', async () => {
 		for (const code of [
 			`await ${update};`,
 			`if (grant > 0) ${update}\nawait repo(t).find(1)`,
@@ -100,11 +104,11 @@ describe('a write of a query library', () => {
 		]) {
 			const report = await runWith(code);
 			assert.deepEqual(namesOf(report), ['grants@1/remind builds a write that it never executes']);
-			assert.match(report.warnings[0]?.message ?? '', /built .*app\.ts:\d+ .*db\(t\)\.updateTable/);
+			assert.match(report.failures[0]?.message ?? '', /built .*app\.ts:\d+ .*db\(t\)\.updateTable/);
 		}
 	});
 
-	test('gets none if it is executed later, or its line never runs', async () => {
+	test('is no problem if it is executed later, or its line never runs', async () => {
 		for (const code of [
 			`await ${update}.execute();`,
 			`const query =\n${update};\nawait repo(t).find(1);\nawait query.execute();`,

@@ -151,6 +151,16 @@ test('a random id is found across the attempts of a saga', async () => {
 	assert.deepEqual(namesOf(report), ['bookings@1/issue draws an id outside of a step']);
 });
 
+test('a random id that a step sends in a command fails the run, unless a comment gives a reason', async () => {
+	const code = `const id = crypto.randomUUID();
+		await s.step('fee', () => call.seats.charge({ id, amount: 5 }));`;
+	const issuing = calling({ 'b-1': ['issue'] });
+	const { failures } = await run(issuing, [drawing, code]);
+	assert.equal(failures[0]?.name, 'bookings@1/issue draws an id outside of a step');
+	const comment = '// flotilla-ignore nondeterministic-saga: harmless\n';
+	assert.deepEqual(namesOf(await run(issuing, [drawing, comment + code])), []);
+});
+
 test('a workload makes a saga resume between two transactions, without its variables', async () => {
 	const replacements = planted([
 		drawing,

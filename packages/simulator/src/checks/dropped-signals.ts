@@ -7,7 +7,7 @@ import type { Suspicion } from './suspicion.ts';
 
 const DROPPED = 'a saga skipped a signal that does not match its schema';
 
-/** Finds the sender and the wait of each signal that the platform has dropped because of its data. */
+/** Finds the sender and the wait of each signal that the platform has dropped because of its data. Its log says so, so this is certain. */
 export function droppedSignals({ logs, runs }: Recording): Suspicion[] {
 	const drops = logs.items.filter(({ message }) => message === DROPPED);
 	return drops.flatMap((drop) => {
@@ -22,7 +22,7 @@ export function droppedSignals({ logs, runs }: Recording): Suspicion[] {
 			.filter(({ service }) => service === wait.run.service)
 			.flatMap(({ actions }) => actions)
 			.filter((one) => maySend(one, drop) && !waits.some((other) => hasReceived(other, one)));
-		// A sender may not have learnt of its commit. Without its line, a comment there could not dismiss the warning.
+		// A sender may not have learnt of its commit. Without its line, a comment there could not dismiss the finding.
 		return sent.length === 0 ? [] : suspicionOf(drop, wait, sent);
 	});
 }
@@ -38,7 +38,7 @@ function hasReceived({ input, end }: Action, { options: name, data = null }: Act
 	return end !== undefined && 'result' in end && isDeepStrictEqual(end.result, expected);
 }
 
-/** @param sent The log does not say which of these signals it means, so the warning has each of their lines. */
+/** @param sent The log does not say which of these signals it means, so the finding has each of their lines. */
 function suspicionOf(
 	{ fields, atMs }: SimulatedLogRecord,
 	wait: Action,
@@ -49,6 +49,7 @@ function suspicionOf(
 	return {
 		check: 'dropped-signal',
 		name: `${wait.run.name} drops the signal '${fields.signal}'`,
+		isCertain: true,
 		summary: `The saga continued to wait, because the data of the signal does not match its schema: ${fields.error}`,
 		lines: [
 			...senders.map(({ site }) => ({ role: 'sent', sites: [site], isOwn: true })),

@@ -18,7 +18,12 @@ export function randomSagas({ runs }: Recording): Suspicion[] {
 			const ids = attempts.map(({ draws }) => draws?.[index]?.texts ?? []);
 			const steps = stepsRelyingOn(ids, attempts);
 			const isFound = steps.length > 0 && linesOf(draw.site).length > 0;
-			return isFound ? suspicionOf(attempts.at(-1) as HandlerRun, draw, steps) : [];
+			if (!isFound) return [];
+			// A row may hold an id that only labels an attempt. A command with another input is no retry of the first one.
+			const isCertain = steps.some(({ effects }) =>
+				hasId(effects.map(commandInputsOf), ids.flat()),
+			);
+			return { ...suspicionOf(attempts.at(-1) as HandlerRun, draw, steps), isCertain };
 		}),
 	);
 }
@@ -69,6 +74,12 @@ function outputOf({ actions, transactions }: HandlerRun): unknown {
 /** A retry must repeat these with the same input. */
 function callsOf({ actions }: HandlerRun): unknown {
 	return actions.filter(({ kind }) => kind === 'call').map(({ input }) => input);
+}
+
+function commandInputsOf({ actions }: HandlerRun): unknown {
+	return actions
+		.filter(({ kind, isQuery }) => kind === 'call' && !isQuery)
+		.map(({ input }) => input);
 }
 
 function suspicionOf(run: HandlerRun, { site }: Draw, steps: readonly Action[]): Suspicion {

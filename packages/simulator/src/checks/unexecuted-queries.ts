@@ -41,6 +41,7 @@ export function unexecutedQueries({ transactions }: Recording, sources: Sources)
 		return unexecutedIn(transaction, suspects).map((site) => ({
 			check: 'unexecuted-query',
 			name: `${run.name} builds a write that it never executes`,
+			isCertain: true,
 			summary: `${run.name} built a write with its query library, and committed without sending it.`,
 			lines: [{ role: 'built', sites: [site], isOwn: true }],
 			remedy: 'Await the query. With Kysely, end it with `.execute()` too.',

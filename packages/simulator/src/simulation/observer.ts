@@ -283,7 +283,11 @@ export class Observer {
 
 	/** A scenario of the user may cause on purpose what would be a failure of a generated workload. */
 	#reported(suspicions: readonly Suspicion[]): readonly Suspicion[] {
-		if (this.#logs.length > 0) return suspicions;
+		// Only the first of each name is reported, so a warning must not stand before a failure.
+		if (this.#logs.length > 0)
+			return suspicions.toSorted(
+				(left, right) => Number(right.isCertain ?? false) - Number(left.isCertain ?? false),
+			);
 		if (!this.#parts.options.warnings) return [];
 		return suspicions.map((suspicion) => ({ ...suspicion, isCertain: false }));
 	}

@@ -1,10 +1,10 @@
 import type { Token } from 'flotilla/internal/sql';
 import { namesIn, parsedSql } from '../database/parsed-sql.ts';
-import { assignedValue, returnedValue, sumOf } from '../recording/assignments.ts';
-import { bindingsOf } from '../recording/bindings.ts';
-import { readBefore } from '../recording/identifiers.ts';
 import { outermostOf, type RecordedStatement } from '../recording/records.ts';
-import { assignsTime } from '../recording/stored-times.ts';
+import { assignedValue, returnedValue, sumOf } from '../recording/statements/assignments.ts';
+import { bindingsOf } from '../recording/statements/bindings.ts';
+import { readBefore } from '../recording/statements/identifiers.ts';
+import { assignsTime } from '../recording/statements/stored-times.ts';
 import { isQuantity, scalarsIn } from '../recording/values.ts';
 
 /** Whether a statement adds a row whatever is there, to a table that is no log of calls. */

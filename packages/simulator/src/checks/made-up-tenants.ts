@@ -2,7 +2,7 @@ import type { Failure } from '../kernel/assertions.ts';
 import { readsTenant } from '../recording/reads-tenant.ts';
 import type { Recording } from '../recording/recording.ts';
 import { type HandlerRun, hasCommitted, jobKeyOf } from '../recording/records.ts';
-import { tenantTablesOf } from '../recording/tenant-tables.ts';
+import { tenantTablesOf } from '../recording/statements/tenant-tables.ts';
 import type { Suspicion } from './suspicion.ts';
 
 /**

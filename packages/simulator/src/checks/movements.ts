@@ -1,5 +1,5 @@
-import { sumOf } from '../recording/assignments.ts';
 import { type RecordedStatement, tableOf } from '../recording/records.ts';
+import { sumOf } from '../recording/statements/assignments.ts';
 import { computedChangeOf, countersOf } from './counters.ts';
 
 /** A change that another write can reverse. */

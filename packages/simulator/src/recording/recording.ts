@@ -5,7 +5,6 @@ import type { Kernel, Timeout } from '../kernel/kernel.ts';
 import { limits } from '../limits.ts';
 import type { SimulatedLogRecord } from '../machine/logs.ts';
 import { type CallSite, captureCallSite } from './call-site.ts';
-import { commonRows, commonStatement } from './common-form.ts';
 import { drawnTexts } from './drawn-texts.ts';
 import { type ProjectedEvent, ProjectionRuns } from './projection-runs.ts';
 import {
@@ -19,7 +18,8 @@ import {
 } from './records.ts';
 import { addAction, addTransaction, SideRuns } from './side-runs.ts';
 import type { Sources } from './sources.ts';
-import { TableTraits } from './table-traits.ts';
+import { commonRows, commonStatement } from './statements/common-form.ts';
+import { TableTraits } from './statements/table-traits.ts';
 
 /** The place of the running code. */
 export interface Scope {

@@ -3,7 +3,7 @@ import type { SqlRow, SqlStatement } from 'flotilla/engine';
 import type { Operation } from 'flotilla/internal';
 import type { Timeout } from '../kernel/kernel.ts';
 import type { BindingSite, CallSite } from './call-site.ts';
-import type { SqlShape } from './sql-shape.ts';
+import type { SqlShape } from './statements/sql-shape.ts';
 
 /** Whether a transaction is a snapshot, or may write. */
 export type TransactionKind = 'read' | 'write';

@@ -1,15 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Suspicion } from '../checks/suspicion.ts';
-import { assignedValue } from '../recording/assignments.ts';
-import { bindingsOf } from '../recording/bindings.ts';
 import type { CallSite } from '../recording/call-site.ts';
-import {
-	concernSameRows,
-	identifiersOf,
-	namesRows,
-	parametersOf,
-	readBefore,
-} from '../recording/identifiers.ts';
 import type { Recording } from '../recording/recording.ts';
 import {
 	type HandlerRun,
@@ -18,7 +9,16 @@ import {
 	type RecordedTransaction,
 	writesOf,
 } from '../recording/records.ts';
-import { shapeOf } from '../recording/sql-shape.ts';
+import { assignedValue } from '../recording/statements/assignments.ts';
+import { bindingsOf } from '../recording/statements/bindings.ts';
+import {
+	concernSameRows,
+	identifiersOf,
+	namesRows,
+	parametersOf,
+	readBefore,
+} from '../recording/statements/identifiers.ts';
+import { shapeOf } from '../recording/statements/sql-shape.ts';
 import { isState } from '../recording/values.ts';
 import { duplicateOf } from './duplicates.ts';
 import type { CheckRead } from './evidence.ts';

@@ -1,10 +1,10 @@
 import type { SqlRow } from 'flotilla/engine';
 import type { Term } from 'flotilla/internal/sql';
 import { parsedSql } from '../database/parsed-sql.ts';
-import { assignedValue } from '../recording/assignments.ts';
-import { insertedValues } from '../recording/inserted-values.ts';
 import { type RecordedStatement, tableOf } from '../recording/records.ts';
-import { shapeOf } from '../recording/sql-shape.ts';
+import { assignedValue } from '../recording/statements/assignments.ts';
+import { insertedValues } from '../recording/statements/inserted-values.ts';
+import { shapeOf } from '../recording/statements/sql-shape.ts';
 import type { CheckRead } from './evidence.ts';
 
 type Cell = readonly [column: string, value: unknown];

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { commonStatement } from '../recording/common-form.ts';
-import { shapeOf } from '../recording/sql-shape.ts';
+import { commonStatement } from '../recording/statements/common-form.ts';
+import { shapeOf } from '../recording/statements/sql-shape.ts';
 import { abridged } from './library-sql.ts';
 
 function shown(text: string, values: readonly string[]): string {

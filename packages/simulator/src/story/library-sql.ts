@@ -11,8 +11,8 @@ import {
 } from 'flotilla/internal/sql';
 import { type ParsedSql, parsedSql } from '../database/parsed-sql.ts';
 import { valueInWords } from '../database/statement-text.ts';
-import { constantOf } from '../recording/bindings.ts';
 import type { RecordedStatement } from '../recording/records.ts';
+import { constantOf } from '../recording/statements/bindings.ts';
 
 /** The additions of Prisma to most statements. */
 const FILLERS = [

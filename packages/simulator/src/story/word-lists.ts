@@ -1,6 +1,6 @@
 // Guesses from English names. They only shorten a story and steer a workload, so no verdict may rest on them.
 
-import { identifiersAmong } from '../recording/identifiers.ts';
+import { identifiersAmong } from '../recording/statements/identifiers.ts';
 
 /** Whether the name of a column or a field suggests that it identifies something. */
 export function isKeyColumn(name: string): boolean {

@@ -1,6 +1,5 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { isDeclaredError } from 'flotilla';
-import { identifiersOf } from '../recording/identifiers.ts';
 import type { Recording } from '../recording/recording.ts';
 import {
 	errorOf,
@@ -8,6 +7,7 @@ import {
 	outermostOf,
 	type RecordedTransaction,
 } from '../recording/records.ts';
+import { identifiersOf } from '../recording/statements/identifiers.ts';
 import type { Plan, Planner } from './planner.ts';
 import type { Traffic } from './traffic.ts';
 

@@ -4,7 +4,7 @@ import { contract } from 'flotilla';
 import type { SqlRow, SqlValue } from 'flotilla/engine';
 import { z } from 'zod';
 import type { RecordedStatement } from '../recording/records.ts';
-import { shapeOf } from '../recording/sql-shape.ts';
+import { shapeOf } from '../recording/statements/sql-shape.ts';
 import { Aliases } from './aliases.ts';
 
 const Id = z.object({ id: z.int() });

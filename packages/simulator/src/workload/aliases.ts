@@ -1,12 +1,12 @@
 import type { Operation } from 'flotilla/internal';
-import { type Binding, bindingsOf } from '../recording/bindings.ts';
 import { type HandlerRun, type RecordedStatement, rootOf } from '../recording/records.ts';
+import { type Binding, bindingsOf } from '../recording/statements/bindings.ts';
 import { scalarsIn } from '../recording/values.ts';
 import { fieldsWith, isScalar, type Scalar } from './entity.ts';
-import { IdUses } from './id-uses.ts';
-import type { Schema } from './literals.ts';
-import { columnKeyOf } from './lookups.ts';
-import { isKey, thingOf, topicOf, wordsOf } from './names.ts';
+import { IdUses } from './inputs/id-uses.ts';
+import type { Schema } from './inputs/literals.ts';
+import { columnKeyOf } from './inputs/lookups.ts';
+import { isKey, thingOf, topicOf, wordsOf } from './inputs/names.ts';
 
 /** The aliases by the names of their fields. */
 export type AliasNames = ReadonlyMap<string, string>;

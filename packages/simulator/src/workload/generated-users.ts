@@ -1,7 +1,7 @@
 import type { HandlerRun, RecordedStatement, RecordedTransaction } from '../recording/records.ts';
 import type { WorkloadOptions } from '../scenario/workload-options.ts';
 import { AimedRaces } from './aimed-races.ts';
-import type { Backlog } from './backlog.ts';
+import type { Backlog } from './draining/backlog.ts';
 import { Planner } from './planner.ts';
 import { registersUsers } from './principals.ts';
 import { Restarts } from './restarts.ts';

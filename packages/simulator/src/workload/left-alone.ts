@@ -1,11 +1,11 @@
-import { bindingsOf } from '../recording/bindings.ts';
-import { movedDeadlines, setsTime } from '../recording/moved-deadlines.ts';
 import type { Recording } from '../recording/recording.ts';
 import {
 	type RecordedStatement,
 	type RecordedTransaction,
 	writesOf,
 } from '../recording/records.ts';
+import { bindingsOf } from '../recording/statements/bindings.ts';
+import { movedDeadlines, setsTime } from '../recording/statements/moved-deadlines.ts';
 import { scalarsIn } from '../recording/values.ts';
 import { isKeyColumn } from '../story/word-lists.ts';
 import type { Choices } from './choices.ts';

@@ -1,8 +1,8 @@
 import { memoized } from '../kernel/collections.ts';
 import type { Entity } from './entity.ts';
-import { matchesOf } from './inputs.ts';
-import type { Memory, Stage } from './memory.ts';
-import { ends, isKey, type Match } from './names.ts';
+import { matchesOf } from './inputs/inputs.ts';
+import type { Memory, Stage } from './inputs/memory.ts';
+import { ends, isKey, type Match } from './inputs/names.ts';
 import type { Target } from './targets.ts';
 import { type Transition, type Transitions, transitionOf } from './transitions.ts';
 

@@ -1,7 +1,7 @@
 import type { Principal } from 'flotilla';
 import type { Operation } from 'flotilla/internal';
 import { Chance, hashOf } from '../kernel/chance.ts';
-import { setsUpCaller } from './names.ts';
+import { setsUpCaller } from './inputs/names.ts';
 
 /** In the other runs, more calls get far. */
 const SHARE_OF_RUNS = 0.4;

@@ -1,5 +1,5 @@
 import type { Choices } from './choices.ts';
-import type { Roles } from './sources.ts';
+import type { Roles } from './inputs/sources.ts';
 import { isDenial } from './word-lists.ts';
 
 interface Tally {

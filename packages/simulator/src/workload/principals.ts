@@ -3,7 +3,7 @@ import type { Operation } from 'flotilla/internal';
 import { scopesOf } from 'flotilla/internal';
 import type { Choices } from './choices.ts';
 import type { Entity } from './entity.ts';
-import type { StoredEntities } from './stored-entities.ts';
+import type { StoredEntities } from './inputs/stored-entities.ts';
 
 const SUBJECTS = ['ada', 'grace', 'edsger'];
 const TENANTS = ['tenant-1', 'tenant-2'] as const;

@@ -1,7 +1,4 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
-import { changesState } from '../recording/changes-state.ts';
-import { concernSameRows, namesRows } from '../recording/identifiers.ts';
-import { delayedJobsOf } from '../recording/moved-deadlines.ts';
 import {
 	outermostOf,
 	type RecordedStatement,
@@ -9,6 +6,9 @@ import {
 	tableOf,
 	writesOf,
 } from '../recording/records.ts';
+import { changesState } from '../recording/statements/changes-state.ts';
+import { concernSameRows, namesRows } from '../recording/statements/identifiers.ts';
+import { delayedJobsOf } from '../recording/statements/moved-deadlines.ts';
 import type { World } from '../scenario/scenario.ts';
 import type { Plan, Planner } from './planner.ts';
 import type { Traffic } from './traffic.ts';

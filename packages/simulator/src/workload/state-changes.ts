@@ -1,10 +1,10 @@
-import { assignedValue } from '../recording/assignments.ts';
-import { bindingsOf } from '../recording/bindings.ts';
 import { outermostOf, type RecordedTransaction, writesOf } from '../recording/records.ts';
+import { assignedValue } from '../recording/statements/assignments.ts';
+import { bindingsOf } from '../recording/statements/bindings.ts';
 import { isState } from '../recording/values.ts';
 import { identifiersIn, isKeyColumn } from '../story/word-lists.ts';
 import type { Scalar } from './entity.ts';
-import { type Field, wordsOf } from './names.ts';
+import { type Field, wordsOf } from './inputs/names.ts';
 
 /** A row that has got a new state. */
 export interface StateChange {

@@ -2,7 +2,7 @@ import type { App, Contract } from 'flotilla';
 import type { Operation } from 'flotilla/internal';
 import { rejectUnknownOptions } from 'flotilla/internal';
 import type { WorkloadOptions } from '../scenario/workload-options.ts';
-import type { Schema } from './literals.ts';
+import type { Schema } from './inputs/literals.ts';
 import { isPrincipal } from './script/script.ts';
 
 /** An operation that a workload calls. */

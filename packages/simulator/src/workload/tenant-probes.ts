@@ -1,6 +1,6 @@
 import { type Recording, textOf } from '../recording/recording.ts';
 import { type HandlerRun, outermostOf } from '../recording/records.ts';
-import { namesTenant, tenantTablesOf } from '../recording/tenant-tables.ts';
+import { namesTenant, tenantTablesOf } from '../recording/statements/tenant-tables.ts';
 import type { PlannedCall } from './callers.ts';
 import type { Target } from './targets.ts';
 

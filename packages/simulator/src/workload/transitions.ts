@@ -1,6 +1,6 @@
 import type { Operation } from 'flotilla/internal';
-import { UNKNOWN } from './memory.ts';
-import type { Field } from './names.ts';
+import { UNKNOWN } from './inputs/memory.ts';
+import type { Field } from './inputs/names.ts';
 
 /** A command for an id at some stage, such as `ship` for an order that was paid. For an input without ids, the address of its command. */
 export type Transition = string;

@@ -5,9 +5,9 @@ import type {
 	TransactionKind,
 } from '../recording/records.ts';
 import type { Aliases } from './aliases.ts';
-import type { Backlog } from './backlog.ts';
 import type { Callers } from './callers.ts';
 import type { Choices } from './choices.ts';
+import type { Backlog } from './draining/backlog.ts';
 import type { CallLog } from './script/call-log.ts';
 import type { Target } from './targets.ts';
 import type { WorkloadWorld } from './workload-world.ts';

@@ -1,7 +1,7 @@
 import type { Operation } from 'flotilla/internal';
 import type { AliasNames } from '../aliases.ts';
 import { isScalar, type Scalar } from '../entity.ts';
-import { affinityOf, type Field, isKey, topicOf, wordsOf } from '../names.ts';
+import { affinityOf, type Field, isKey, topicOf, wordsOf } from '../inputs/names.ts';
 import type { CallLink, ScriptedCall } from './script.ts';
 
 type Request = Pick<ScriptedCall, 'input' | 'principal'>;

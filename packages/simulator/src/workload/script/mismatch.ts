@@ -1,7 +1,7 @@
 import type { Operation } from 'flotilla/internal';
 import { missingScope } from 'flotilla/internal';
-import { droppedFieldsOf } from '../dropped-fields.ts';
-import type { Schema } from '../literals.ts';
+import { droppedFieldsOf } from '../inputs/dropped-fields.ts';
+import type { Schema } from '../inputs/literals.ts';
 import { problemOf, shortNameOf, type Target } from '../targets.ts';
 import type { CallLink, ScriptedCall } from './script.ts';
 

@@ -1,5 +1,4 @@
 import { memoized } from '../../kernel/collections.ts';
-import { concernSameRows, identifiersOf, parametersOf } from '../../recording/identifiers.ts';
 import type { Recording } from '../../recording/recording.ts';
 import {
 	CANCELS,
@@ -10,7 +9,12 @@ import {
 	tableOf,
 	writesOf,
 } from '../../recording/records.ts';
-import { tenantOf } from '../../recording/tenant-tables.ts';
+import {
+	concernSameRows,
+	identifiersOf,
+	parametersOf,
+} from '../../recording/statements/identifiers.ts';
+import { tenantOf } from '../../recording/statements/tenant-tables.ts';
 import { identifiersIn } from '../../story/word-lists.ts';
 import type { CallLog } from './call-log.ts';
 import type { ScriptedCall } from './script.ts';

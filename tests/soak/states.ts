@@ -13,7 +13,14 @@ const given = process.argv.slice(2);
 const paths =
 	given.length > 0
 		? given
-		: globSync(['tests/simulation/*.sim.ts', 'examples/shop/app/src/*.sim.ts'], { cwd: root })
+		: globSync(
+				[
+					'tests/simulation/platform/*/*.sim.ts',
+					'tests/simulation/findings/{charging,journal,parking,rides}/*.sim.ts',
+					'examples/shop/app/src/*.sim.ts',
+				],
+				{ cwd: root },
+			)
 				.sort()
 				.map((path) => join(root, path));
 const missing = new Set(Object.keys(platformStates) as PlatformState[]);

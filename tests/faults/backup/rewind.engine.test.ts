@@ -13,9 +13,9 @@ import {
 	runAsAdministrator,
 	testServers,
 } from '../../../packages/engines/postgres/src/testing-server.ts';
-import { assertAgreement, tokensUntil } from '../../simulation/rewinds/agreement.ts';
-import app from '../../simulation/rewinds/app.ts';
-import { Audit, Orders } from '../../simulation/rewinds/contracts.ts';
+import { assertAgreement, tokensUntil } from '../../simulation/platform/rewinds/agreement.ts';
+import app from '../../simulation/platform/rewinds/app.ts';
+import { Audit, Orders } from '../../simulation/platform/rewinds/contracts.ts';
 import { openPlaces, skip, url } from './testing-places.ts';
 
 const places = openPlaces();

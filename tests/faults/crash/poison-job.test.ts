@@ -1,4 +1,4 @@
-// `simulation/poison.test.ts` covers every kind of work. This shows that the records outlive a real SIGKILL.
+// `simulation/platform/poison/poison.test.ts` covers every kind of work. This shows that the records outlive a real SIGKILL.
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';

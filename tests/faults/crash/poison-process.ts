@@ -3,7 +3,7 @@ import { subscribe } from 'node:diagnostics_channel';
 import { writeSync } from 'node:fs';
 import { app } from 'flotilla';
 import { main, run } from 'flotilla/run';
-import poison, { type Handled, handled, Source } from '../../simulation/poison/app.ts';
+import poison, { type Handled, handled, Source } from '../../simulation/platform/poison/app.ts';
 
 subscribe(handled, (message) => {
 	const { kind, item, isPoison } = message as Handled;

@@ -4,9 +4,9 @@ import assert from 'node:assert/strict';
 import { postgres } from '@flotilla/postgres';
 import { adminClient, ProjectionsAdmin } from 'flotilla/admin';
 import { run } from 'flotilla/run';
-import { Games, League } from '../../simulation/scores/contracts.ts';
-import { replay, type Score } from '../../simulation/scores/replay.ts';
-import { scores } from '../../simulation/scores/services.ts';
+import { Games, League } from '../../simulation/platform/scores/contracts.ts';
+import { replay, type Score } from '../../simulation/platform/scores/replay.ts';
+import { scores } from '../../simulation/platform/scores/services.ts';
 import type { ScoresOptions } from './scores-test.ts';
 
 const [WRITERS, TIMES] = [16, 4];

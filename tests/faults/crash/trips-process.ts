@@ -2,8 +2,8 @@
 // as JSON. A later process books the same ones, under the same keys.
 import { postgres } from '@flotilla/postgres';
 import { run } from 'flotilla/run';
-import app from '../../simulation/trips/app.ts';
-import { Purses, Seats, Trips } from '../../simulation/trips/contracts.ts';
+import app from '../../simulation/platform/trips/app.ts';
+import { Purses, Seats, Trips } from '../../simulation/platform/trips/contracts.ts';
 import type { TripsOptions, TripsReport } from './trips-test.ts';
 
 const { dataDir, trips, mustBeKilled, database } = JSON.parse(

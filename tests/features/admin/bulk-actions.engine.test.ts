@@ -1,8 +1,8 @@
 import { postgres } from '@flotilla/postgres';
 import { nodeHost } from 'flotilla/engine';
 import { testOnPostgres } from '../../faults/crash/on-postgres.ts';
-import office, { Desk } from '../../simulation/bulk/app.ts';
-import { operateOnJobs, operateOnSagas } from '../../simulation/bulk/operate.ts';
+import office, { Desk } from '../../simulation/platform/bulk/app.ts';
+import { operateOnJobs, operateOnSagas } from '../../simulation/platform/bulk/operate.ts';
 import { Replay } from '../sagas/testing-replay.ts';
 
 testOnPostgres(

@@ -1,8 +1,8 @@
 import { postgres } from '@flotilla/postgres';
 import { type BrokerClient, type BrokerMessage, nodeHost } from 'flotilla/engine';
 import { testOnPostgres } from '../../faults/crash/on-postgres.ts';
-import { retriesApp, Source } from '../../simulation/retries/app.ts';
-import { operate } from '../../simulation/retries/operate.ts';
+import { retriesApp, Source } from '../../simulation/platform/retries/app.ts';
+import { operate } from '../../simulation/platform/retries/operate.ts';
 import { Replay } from '../sagas/testing-replay.ts';
 
 testOnPostgres(

@@ -4,7 +4,7 @@ import { cpSync, rmSync } from 'node:fs';
 import { type AddressInfo, connect, createServer } from 'node:net';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
-import { Tracking } from '../../simulation/parcels/contracts.ts';
+import { Tracking } from '../../simulation/platform/parcels/contracts.ts';
 import { NatsServer, skip } from './testing-nats.ts';
 import { messages, Site, until } from './testing-site.ts';
 import { brokerTests } from './testing-suite.ts';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import type { RabbitmqOptions } from '@flotilla/rabbitmq';
 import type { BrokerClient, BrokerMessage } from 'flotilla/engine';
-import { Tracking } from '../../simulation/parcels/contracts.ts';
+import { Tracking } from '../../simulation/platform/parcels/contracts.ts';
 import { INBOUND, RabbitmqServer, skip } from './testing-rabbitmq.ts';
 import { Site, until } from './testing-site.ts';
 import { brokerTests } from './testing-suite.ts';

@@ -7,8 +7,8 @@ import { setTimeout } from 'node:timers/promises';
 import type { App } from 'flotilla';
 import { type Broker, type LogRecord, nodeHost } from 'flotilla/engine';
 import { type Fleet, type RunOptions, run } from 'flotilla/run';
-import parcels from '../../simulation/parcels/app.ts';
-import { scanned, Tracking } from '../../simulation/parcels/contracts.ts';
+import parcels from '../../simulation/platform/parcels/app.ts';
+import { scanned, Tracking } from '../../simulation/platform/parcels/contracts.ts';
 
 export const PARCELS = ['a', 'b', 'c', 'd'];
 

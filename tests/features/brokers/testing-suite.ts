@@ -4,8 +4,8 @@ import { setTimeout } from 'node:timers/promises';
 import { postgres } from '@flotilla/postgres';
 import { type App, app } from 'flotilla';
 import { inboundConnector } from 'flotilla/connectors';
-import parcels from '../../simulation/parcels/app.ts';
-import { Carrier, scanned, Tracking } from '../../simulation/parcels/contracts.ts';
+import parcels from '../../simulation/platform/parcels/app.ts';
+import { Carrier, scanned, Tracking } from '../../simulation/platform/parcels/contracts.ts';
 import { messages, PARCELS, Site, scans, type TestServer, until } from './testing-site.ts';
 
 const url = process.env.FLOTILLA_POSTGRES_URL;

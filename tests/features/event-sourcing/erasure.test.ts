@@ -8,8 +8,8 @@ import { setImmediate } from 'node:timers/promises';
 import { app, service } from 'flotilla';
 import { nodeHost } from 'flotilla/engine';
 import { run } from 'flotilla/run';
-import club from '../../simulation/members/app.ts';
-import { Letters, Members } from '../../simulation/members/contracts.ts';
+import club from '../../simulation/platform/members/app.ts';
+import { Letters, Members } from '../../simulation/platform/members/contracts.ts';
 
 test('an erasure leaves no byte of a name or its key in the files or the logs of a running app', {
 	timeout: 120_000,

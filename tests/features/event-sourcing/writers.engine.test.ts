@@ -8,8 +8,8 @@ import { test } from 'node:test';
 import { promisify } from 'node:util';
 import { sql } from 'flotilla';
 import { run } from 'flotilla/run';
-import club from '../../simulation/members/app.ts';
-import { Members } from '../../simulation/members/contracts.ts';
+import club from '../../simulation/platform/members/app.ts';
+import { Members } from '../../simulation/platform/members/contracts.ts';
 import { databasesOn } from '../../topologies/calls/testing-processes.ts';
 
 const url = process.env.FLOTILLA_POSTGRES_URL ?? '';

@@ -25,7 +25,6 @@ const TABLES = `
 			select attname from pg_attribute where attrelid = t.oid and (
 				exists (select from pg_index where indrelid = t.oid and indisunique and attnum = any (indkey))
 				or exists (select from pg_constraint where conrelid = t.oid and contype = 'f' and attnum = any (conkey)))),
-		'hasActionOnDelete', exists (select from pg_constraint where conrelid = t.oid and confdeltype in ('c', 'n', 'd')),
 		'hasDefaultOfSession', exists (
 			select from pg_attrdef d
 			left join pg_depend on classid = 'pg_attrdef'::regclass and objid = d.oid and refclassid = 'pg_proc'::regclass

@@ -387,7 +387,6 @@ test('PostgreSQL says which tables a statement reads and writes', async (context
 			columns: ['id', 'mandant'],
 			primaryKey: ['id'],
 			keys: ['id'],
-			hasActionOnDelete: false,
 			hasDefaultOfSession: true,
 		},
 		{
@@ -395,7 +394,6 @@ test('PostgreSQL says which tables a statement reads and writes', async (context
 			columns: ['inhaber', 'stand', 'am'],
 			primaryKey: [],
 			keys: ['inhaber'],
-			hasActionOnDelete: true,
 			hasDefaultOfSession: false,
 		},
 	]);

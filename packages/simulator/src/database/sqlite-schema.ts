@@ -17,8 +17,7 @@ const TABLES = `
 		(select json_group_array(name) from pragma_table_info(t.name) where pk > 0) as primary_key,
 		(select json_group_array(name) from (
 			select c.name from pragma_index_list(t.name) i, pragma_index_info(i.name) c where i."unique" and c.name is not null
-			union select "from" from pragma_foreign_key_list(t.name))) as other_keys,
-		exists (select 1 from pragma_foreign_key_list(t.name) where on_delete not in ('NO ACTION', 'RESTRICT')) as has_action
+			union select "from" from pragma_foreign_key_list(t.name))) as other_keys
 	from pragma_table_list t
 	where t.schema = 'main' and t.type <> 'view' and substr(t.name, 1, 7) <> 'sqlite_'`;
 
@@ -123,7 +122,6 @@ function tableOf(row: Readonly<Record<string, unknown>>): Table {
 		columns: listOf(row.columns),
 		primaryKey,
 		keys: [...new Set([...primaryKey, ...listOf(row.other_keys)])],
-		hasActionOnDelete: row.has_action === 1,
 		hasDefaultOfSession: false,
 	};
 }

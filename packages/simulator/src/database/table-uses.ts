@@ -6,8 +6,6 @@ export interface Table {
 	readonly primaryKey: readonly string[];
 	/** The columns in its primary key, its unique indexes and its foreign keys. */
 	readonly keys: readonly string[];
-	/** Whether a deletion in another table changes its rows. */
-	readonly hasActionOnDelete: boolean;
 	/** Whether a default reads a setting of the session, as the tenant does under row-level security. */
 	readonly hasDefaultOfSession: boolean;
 }

@@ -61,7 +61,6 @@ test('the catalogue has the columns and the keys after all migrations', () => {
 	assert.deepEqual(sizes?.columns, ['größe', 'farbe']);
 	assert.deepEqual([accounts?.uniqueKey, clients?.uniqueKey], [undefined, 'nummer']);
 	assert.deepEqual(clients?.declared.keys, ['nummer', 'name']);
-	assert.equal(accounts?.declared.hasActionOnDelete, true);
 });
 
 test('a column is also a key if statements select by it, until one changes it', () => {

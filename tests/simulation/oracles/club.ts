@@ -5,7 +5,12 @@ import { z } from 'zod';
 const None = z.object({});
 const Token = z.object({ token: z.string() });
 const Purse = z.object({ gold: z.int(), silver: z.int() });
-const Member = Purse.extend({ untilMs: z.int(), isPaid: z.int(), token: z.string().optional() });
+const Member = Purse.extend({
+	phase: z.string(),
+	untilMs: z.int(),
+	isPaid: z.int(),
+	token: z.string().optional(),
+});
 const Phase = z.object({ id: z.string(), phase: z.string() });
 
 const Club = contract('club', {
@@ -22,6 +27,7 @@ const Club = contract('club', {
 		pay: { errors: { paid: None }, auth: 'public' },
 		charge: {},
 		play: { auth: 'public' },
+		move: { input: z.object({ phase: z.enum(['begun', 'ended']) }), auth: 'public' },
 	},
 	events: { moved: { data: Phase, key: 'id' } },
 });
@@ -36,9 +42,9 @@ const MONTH_MS = 30 * 86_400_000;
 const clubSql = `
 	create table member (
 		until_ms bigint not null, token text, is_won bigint not null, is_paid bigint not null,
-		gold bigint not null, silver bigint not null
+		gold bigint not null, silver bigint not null, phase text not null
 	);
-	insert into member values (0, null, 0, 0, 100, 0);`;
+	insert into member values (0, null, 0, 0, 100, 0, 'planned');`;
 
 const post = (path: string, key: string) =>
 	fetch(`https://bank.example/${path}`, { method: 'POST', headers: { 'idempotency-key': key } });
@@ -87,6 +93,11 @@ const club = service(
 					});
 				},
 				charge: async (_, { commandId }) => void (await post('charges', commandId)),
+				move: ({ phase }) =>
+					tx(async (t) => {
+						await t.run`update member set phase = ${phase}`;
+						t.emit.moved({ id: 'game', phase });
+					}),
 				play: () =>
 					tx(async (t) => {
 						t.emit.moved({ id: 'game', phase: 'begun' });

@@ -8,7 +8,7 @@ const app = import.meta.resolve('./club.ts');
 
 function run(edits: readonly Edit[], options: Partial<SimulateOptions>, include?: string[]) {
 	const replacements = edited(app, edits);
-	const all = ['show', 'purse', 'renew', 'token', 'win', 'change', 'pay', 'play'];
+	const all = ['show', 'purse', 'renew', 'token', 'win', 'change', 'pay', 'play', 'move'];
 	const exclude = all.filter((name) => include?.includes(name) === false);
 	return simulate(app, { seed: 1, replacements, ...options }, async (world) => {
 		world.double('https://bank.example', () => Response.json({}));
@@ -55,7 +55,7 @@ test('a lost update of a deadline is found, although each execution has other ti
 		['renew: async () => {', 'renew: async () => { const { untilMs } = await show();'],
 	];
 	const verdict = await verdictOf(edits, example(['renew', 'renew'], ['show']));
-	assert.match(verdict, /^race in club@1\/renew\n[^]*until_ms 0 → \d+/);
+	assert.match(verdict, /^race in club@1\/renew\n.*until_ms 0 → \d+/s);
 });
 
 test('a response with a random value that was never stored is found', async () => {
@@ -66,7 +66,7 @@ test('a response with a random value that was never stored is found', async () =
 test('two callers that are both told that they have won are found', async () => {
 	const edit: Edit = ["changes === 1 ? 'won' : 'just missed'", "'won'"];
 	const verdict = await verdictOf([edit], example(['win', 'win']));
-	assert.match(verdict, /^race in club@1\/win\n[^]*A succeeds .*won.*\n +B succeeds .*won/);
+	assert.match(verdict, /^race in club@1\/win\n.*A succeeds .*won.*\n +B succeeds .*won/s);
 });
 
 test('a query that mixes two states of its database is found', async () => {
@@ -89,7 +89,7 @@ test('a second charge by the loser of a race is found, unless it has the same ke
 		[CHECK, `${CHECK}\nawait post('charges', ${key});`],
 	];
 	const verdict = await verdictOf(early('commandId'), pair);
-	assert.match(verdict, /^race in club@1\/pay\n[^]*A sends POST https:\/\/bank.example\/charges/);
+	assert.match(verdict, /^race in club@1\/pay\n.*A sends POST https:\/\/bank.example\/charges/s);
 	assert.equal(await verdictOf(early("'the fee'"), pair), 'passes');
 	const refund: Edit = [
 		'if (changes === 0) throw errors.paid({});\n\t\t\t\t\t\t\n\t\t\t\t\t});',
@@ -123,7 +123,7 @@ test('a request after the commit is lost in a crash', async () => {
 	];
 	const verdict = await verdictOf([edit], example(['pay']));
 	assert.match(verdict, /^a crash changes the effect of club@1\/pay\n/);
-	assert.match(verdict, /But A alone:[^]*A sends POST https:\/\/bank.example\/receipts/);
+	assert.match(verdict, /But A alone:.*A sends POST https:\/\/bank.example\/receipts/s);
 	assert.equal(await verdictOf([], example(['pay'])), 'passes');
 });
 
@@ -132,6 +132,18 @@ test('two events of one request overtake each other unless they have the same ke
 	const verdict = await verdictOf([["key: 'id'", "key: 'phase'"]], play);
 	assert.match(verdict, /^race in board on club@1\/moved\n/);
 	assert.equal(await verdictOf([], play), 'passes');
+});
+
+test('a copy that ends with the older of two values is found, although each service has seen a serial order', async () => {
+	const { requests, ...others } = example(['move', 'move'], ['show', 'board.current']);
+	const phases = ['begun', 'ended'];
+	const moves = {
+		...others,
+		requests: requests.map((call, index) => ({ ...call, input: { phase: phases[index] } })),
+	};
+	const verdict = await verdictOf([["key: 'id'", "key: 'phase'"]], moves);
+	assert.match(verdict, /^race in board on club@1\/moved\n/);
+	assert.equal(await verdictOf([], moves), 'passes');
 });
 
 test('a cache that only its own instance clears is found, unless there is no other instance', async () => {
@@ -154,7 +166,7 @@ test('a command that decides from memory is found, by its response or by a later
 	const later = await verdictOf(fee, await searched(fee, ['change', 'purse']));
 	assert.match(
 		later,
-		/^club@1\/change responds differently after a restart[^]*Afterwards, club.purse/,
+		/^club@1\/change responds differently after a restart.*Afterwards, club.purse/s,
 	);
 });
 

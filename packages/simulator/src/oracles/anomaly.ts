@@ -21,11 +21,11 @@ import {
 	type ReferenceCall,
 	type ReferenceRequest,
 } from './counterexample.ts';
+import type { Difference } from './difference.ts';
 import type { Step } from './dispatcher.ts';
 import { fieldsOf } from './facts.ts';
 import type { Execution, Reply, Schedule } from './reference-run.ts';
 import { columnsOf, type RowChange } from './tables.ts';
-import type { Difference } from './verdicts.ts';
 
 /** A proven difference that a caller can see. */
 export interface Anomaly extends Proof {

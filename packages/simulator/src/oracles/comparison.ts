@@ -2,13 +2,13 @@ import { limits } from '../limits.ts';
 import { textOf } from '../recording/recording.ts';
 import { callersOf, type HandlerRun, hasEffect } from '../recording/records.ts';
 import { isCall, type ReferenceCall, type ReferenceRequest } from './counterexample.ts';
+import type { Difference } from './difference.ts';
 import { type Facts, factsOfEffect, factsOfReply, type VolatileFields } from './facts.ts';
 import { leftoversIn } from './leftovers.ts';
 import { factsOfResults, looksAlike, observedRaceIn } from './observers.ts';
 import type { Execution, ReferenceRun, Reply, Schedule, State } from './reference-run.ts';
 import {
 	areAlike,
-	type Difference,
 	errorIn,
 	haveSameStatuses,
 	interruptionIn,
@@ -254,7 +254,7 @@ export class Comparison {
 
 	/** Finds probes that tell an execution from each reference. */
 	async #witnessesOf(
-		{ kind, execution, references, values }: Difference,
+		{ kind, execution, references, values, isMixed }: Difference,
 		probes: readonly ReferenceCall[],
 	): Promise<readonly Witness[]> {
 		const { volatile } = this.#oracles;
@@ -275,8 +275,8 @@ export class Comparison {
 		});
 		const single = probes.findIndex((_, index) => others.every((other) => differs(index, other)));
 		if (single >= 0 && others.length > 0) return [witnessOf(single, others[0])];
-		// Services may see two requests in different orders. One handler may not.
-		if (kind !== 'stale read') return [];
+		// Services may see two requests in different orders. One handler may not, nor one that overwrites the other.
+		if (kind !== 'stale read' && !isMixed) return [];
 		const each = others.map((other) => probes.findIndex((_, index) => differs(index, other)));
 		return each.includes(-1) ? [] : each.map((index, place) => witnessOf(index, others[place]));
 	}

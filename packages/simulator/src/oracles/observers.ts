@@ -3,6 +3,7 @@ import { runOutside } from '../kernel/kernel.ts';
 import { linesOf } from '../recording/call-site.ts';
 import { isCompensation, mayHaveEffect } from '../recording/records.ts';
 import { nameOfRequest, type ReferenceRequest } from './counterexample.ts';
+import type { Difference } from './difference.ts';
 import {
 	cellsOf,
 	type Facts,
@@ -13,7 +14,6 @@ import {
 	type VolatileFields,
 } from './facts.ts';
 import type { Execution, Sent } from './reference-run.ts';
-import type { Difference } from './verdicts.ts';
 
 /** For each request, the facts of its result. A rejection has none, because another request may cause any of them. */
 export function factsOfResults({ replies, requests, originMs }: Execution): readonly Facts[] {

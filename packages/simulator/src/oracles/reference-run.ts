@@ -181,6 +181,7 @@ export class ReferenceRun {
 
 	/** Runs one request on the current state. Other timers may come due meanwhile. */
 	async perform(request: ReferenceRequest): Promise<Execution> {
+		this.#host.progressed();
 		const { rows } = this.#begin([request]);
 		this.#skipToTimer(0);
 		const hasEnded = await this.#runInOrder([0]);

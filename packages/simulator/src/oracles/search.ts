@@ -11,13 +11,14 @@ import {
 	type ReferenceCall,
 	type ReferenceRequest,
 } from './counterexample.ts';
+import type { Difference } from './difference.ts';
 import type { Entry } from './entry.ts';
 import { factsOfRows } from './facts.ts';
 import type { HistoryParts } from './history.ts';
 import { memoryProofOf } from './memory.ts';
 import type { Execution, State } from './reference-run.ts';
 import { RelatedCalls, type Subject, subjectOf } from './related-calls.ts';
-import { type Difference, readsEarly, readsTwice } from './verdicts.ts';
+import { readsEarly, readsTwice } from './verdicts.ts';
 
 export interface SearchParts extends HistoryParts {
 	readonly oracles: Oracles;
@@ -31,7 +32,7 @@ export interface SearchParts extends HistoryParts {
 /** The calls of each command that are tried as rivals of one request. */
 const RIVALS_TRIED = 8;
 /** How many requests of one kind are examined. More if it `readsEarly`. */
-const TURNS = { usual: 4, afterRead: 24 };
+const TURNS = { alone: 2, usual: 4, afterRead: 24 };
 const PROBES = { ofQuery: 6, ofCommand: 2, ofMemory: 40 };
 /** How often the proof of one difference is attempted. */
 const PROOFS_MAX = 3;
@@ -55,7 +56,6 @@ export class Search {
 	async run(): Promise<void> {
 		const { entries, choices, reference } = this.#parts;
 		await this.#examineMemory();
-		this.#lastEvent = reference.events + limits.referenceEvents;
 		const effective = entries.filter(
 			({ execution }) => readsTwice(execution) || execution.steps.some((step) => step.hasEffect),
 		);
@@ -75,6 +75,9 @@ export class Search {
 			...Map.groupBy(ranked, ({ request, execution }) => kindOf(request, execution)).values(),
 		];
 		kinds.sort((left, right) => Number(isSuspect(right)) - Number(isSuspect(left)));
+		this.#lastEvent = reference.events + limits.referenceEventsAlone;
+		await this.#examineAlone(kinds);
+		this.#lastEvent = reference.events + limits.referenceEventsOfPairs;
 		for (let turn = 0; turn < TURNS.usual; turn++) {
 			for (const own of kinds) {
 				const turns = isSuspect(own) ? TURNS.afterRead / TURNS.usual : 1;
@@ -120,14 +123,21 @@ export class Search {
 		}
 	}
 
+	/** Interrupts the requests of each kind. One that has taken the last of something could not take effect twice, so it comes last. */
+	async #examineAlone(kinds: readonly (readonly Entry[])[]): Promise<void> {
+		for (let turn = 0; turn < TURNS.alone; turn++) {
+			for (const entry of kinds.flatMap((own) => own[turn] ?? [])) {
+				if (!this.#isOver && !readsTwice(entry.execution))
+					await this.#compare(entry, [entry.request], []);
+			}
+		}
+	}
+
 	async #examine(entry: Entry): Promise<void> {
 		const { request, execution } = entry;
-		const isQuery = readsTwice(execution);
-		if (!isQuery && this.#isWithin(`alone ${kindOf(request, execution)}`, 1))
-			await this.#compare(entry, [request], []);
 		// A call with one step cannot be paused. It still runs as the rival of others.
 		const lastEffect = execution.steps.findLastIndex((step) => step.hasEffect);
-		if (isCall(request) && !isQuery && lastEffect < 1) return;
+		if (isCall(request) && !readsTwice(execution) && lastEffect < 1) return;
 		if (execution.replies[0]?.status === 'is rejected') return;
 		for (const target of this.#parts.targets) {
 			if (target.operation.kind === 'command' && !this.#isOver)

@@ -1,43 +1,10 @@
 import { callersOf, type HandlerRun, isCompensation, outermostOf } from '../recording/records.ts';
+import type { Difference } from './difference.ts';
 import type { Step } from './dispatcher.ts';
 import { factsOfEffect, factsOfRows, fieldsOf, type VolatileFields } from './facts.ts';
 import { hasLostRequest, haveSameResults, mayBeArbitrated } from './observers.ts';
 import type { Execution } from './reference-run.ts';
 import { columnsOf, type RowChange } from './tables.ts';
-
-/** How an execution differs from all that would be acceptable. */
-export interface Difference {
-	/**
-	 * - `stale read`: a handler has done what it does at no single moment.
-	 * - `late step`: later work of a request has overwritten or missed another request.
-	 * - `overtaken`: a request has another effect if a part of its own work comes later.
-	 * - `crash`, `rerun`: a request has another effect if it is interrupted.
-	 * - `leftover`: a rejected request has changed an earlier row.
-	 * - `memory`, `other instance`: a new process responds unlike one that has served all requests, or only the queries.
-	 */
-	readonly kind:
-		| 'stale read'
-		| 'late step'
-		| 'overtaken'
-		| 'crash'
-		| 'rerun'
-		| 'leftover'
-		| 'memory'
-		| 'other instance';
-	readonly execution: Execution;
-	/** The executions that it should have resembled. */
-	readonly references: readonly Execution[];
-	/** The handler that is to blame. */
-	readonly run: HandlerRun;
-	/** The differing fields: see `Facts`. */
-	readonly fields: readonly string[];
-	/** If the references lack other effects too: a response shows the difference only if it has one of these values. */
-	readonly values?: readonly unknown[];
-	/** Whether a caller or an external server has seen it already. */
-	readonly isSeen: boolean;
-	/** Why the platform promises nothing better. Then it is only a hint. */
-	readonly excuse?: 'eventual consistency' | 'compensation' | 'external server';
-}
 
 /** Whether two executions have the same statuses and the same effect. */
 export function areAlike(left: Execution, right: Execution, volatile: VolatileFields): boolean {
@@ -120,7 +87,8 @@ export function raceIn(
 	const unexplained = volatile.unexplained(factsOfEffect(execution), others);
 	const fields =
 		unexplained.length > 0 ? unexplained : overwrittenIn(execution, { late, peers, volatile });
-	const common = { execution, references, fields, isSeen: peers.length === 0 };
+	const isMixed = unexplained.length === 0;
+	const common = { execution, references, fields, isSeen: peers.length === 0, isMixed };
 	const reader = pausedReaderOf(execution);
 	const excuse = excuseFor(execution, late, references);
 	if (reader !== undefined) return { ...common, kind: 'stale read', run: reader, ...excuse };
@@ -164,9 +132,12 @@ function valuesTakenIn(
 	);
 }
 
-/** The fields in which a late step has overwritten the rival, and has left a row that no peer has. Each value alone may be usual. */
+/**
+ * The fields in which a late step has overwritten the rival, and has left a row that no peer has. Each value alone may be usual.
+ * A request that had responded before its rival began must count as the first.
+ */
 function overwrittenIn(
-	{ steps, changes }: Execution,
+	{ steps, changes, hadResponded }: Execution,
 	{
 		late,
 		peers,
@@ -174,6 +145,10 @@ function overwrittenIn(
 	}: { late: readonly Step[]; peers: readonly Execution[]; volatile: VolatileFields },
 ): readonly string[] {
 	const rival = steps.filter(({ request }) => request !== late[0]?.request);
+	const possible = peers.filter(
+		({ schedule }) =>
+			!hadResponded || schedule.kind !== 'serial' || schedule.order[0] === late[0]?.request,
+	);
 	return changes.flatMap((change) => {
 		const fieldsBy = (some: readonly Step[]): readonly string[] =>
 			fieldsOf(
@@ -181,7 +156,7 @@ function overwrittenIn(
 					.flatMap((step) => step.changes)
 					.filter(({ table, key }) => table === change.table && key === change.key),
 			);
-		const isUsual = peers
+		const isUsual = possible
 			.flatMap((peer) => peer.changes)
 			.some((other) => volatile.areEqual(factsOfRows([change]), factsOfRows([other])));
 		const earlier = fieldsBy(

@@ -17,8 +17,9 @@ export const limits = {
 	/** Other interleavings that are tried after the replay of a saved finding has passed, and their calls in all. */
 	interleavings: 48,
 	interleavedCalls: 400,
-	/** Generated calls of one search of the oracles, and the events that it may then spend on the schedules of one request, and of two. */
+	/** Generated calls of one search of the oracles, and the events that it may spend on them, on the schedules of one request, and of two. */
 	referenceCalls: 240,
+	referenceEventsOfHistory: 300_000,
 	referenceEventsAlone: 150_000,
 	referenceEventsOfPairs: 350_000,
 	/** Steps of one request before which the oracles pause it, and commits at which they let it crash. */

@@ -178,3 +178,17 @@ test('a transaction that gives another result when it runs again is found', asyn
 	const verdict = await verdictOf(edits, example(['win']));
 	assert.match(verdict, /^a retried transaction changes the effect of club@1\/win\n/);
 });
+
+test('a column with an integer beyond 2^53 does not end a comparison', async () => {
+	const edits: Edit[] = [
+		[
+			'insert into member',
+			'create table ticks (n bigint); insert into ticks values (9007199254740993); insert into member',
+		],
+		[
+			'gold = gold - 1, silver = silver + 10`;',
+			'gold = gold - 1`; await t.run`update ticks set n = n + 1`;',
+		],
+	];
+	assert.equal(await verdictOf(edits, example(['change', 'change'])), 'passes');
+});

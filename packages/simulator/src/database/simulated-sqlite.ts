@@ -140,10 +140,18 @@ export class SimulatedSqlite {
 		return this.#connection === undefined ? read() : this.#connection.withoutOpenWrites(read);
 	}
 
-	/** Like `rows`, for a query of the simulator itself whose result is not worth keeping. */
+	/** Like `rows`, for a query of the simulator itself whose result is not worth keeping. An integer beyond 2^53 is a `bigint`. */
 	committedRows(sql: string): readonly SqlRow[] {
-		const read = () =>
-			this.#prepared.getOrInsertComputed(sql, () => this.#database.prepare(sql)).all();
+		const prepare = () => this.#database.prepare(sql, { readBigInts: true });
+		const read = (): readonly SqlRow[] => {
+			// The query of a check may have the same text.
+			const rows = this.#prepared.getOrInsertComputed(`exact ${sql}`, prepare).all();
+			for (const row of rows)
+				for (const [name, value] of Object.entries(row))
+					if (typeof value === 'bigint' && Number.isSafeInteger(Number(value)))
+						row[name] = Number(value);
+			return rows;
+		};
 		return this.#connection === undefined ? read() : this.#connection.withoutOpenWrites(read);
 	}
 

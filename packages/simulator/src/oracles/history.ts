@@ -48,6 +48,7 @@ export class History {
 	readonly #planner: Planner;
 	readonly #count: number;
 	readonly #imitated = new Set<Target>();
+	readonly #lastEvent: number;
 	#state: State;
 	#attempts = 0;
 
@@ -56,6 +57,7 @@ export class History {
 		const commands = operations.filter(({ kind }) => kind === 'command');
 		this.#parts = parts;
 		this.#state = first;
+		this.#lastEvent = parts.reference.events + limits.referenceEventsOfHistory;
 		this.#aliases = new Aliases(operations);
 		this.#planner = new Planner({ ...parts, aliases: this.#aliases }, options);
 		this.#count = Math.min(options.calls ?? usualCallsFor(commands.length), limits.referenceCalls);
@@ -203,6 +205,7 @@ export class History {
 	/** Takes back a request whose work fails or does not end. The runs with faults report that. */
 	async #perform(request: ReferenceRequest): Promise<Reply | undefined> {
 		const { reference } = this.#parts;
+		if (reference.events > this.#lastEvent) return undefined;
 		const before = this.#state;
 		const execution = await reference.perform(request);
 		const hasEffect = !isCall(request) || execution.steps.some((step) => step.hasEffect);

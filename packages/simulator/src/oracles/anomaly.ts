@@ -14,6 +14,7 @@ import {
 } from '../recording/records.ts';
 import type { Sources } from '../recording/sources.ts';
 import { callerText } from '../story/caller-text.ts';
+import { linked } from '../workload/script/links.ts';
 import type { Proof } from './comparison.ts';
 import {
 	isCall,
@@ -24,7 +25,7 @@ import {
 import type { Difference } from './difference.ts';
 import type { Step } from './dispatcher.ts';
 import { fieldsOf } from './facts.ts';
-import type { Execution, Reply, Schedule } from './reference-run.ts';
+import type { Execution, Reply, Schedule, State } from './reference-run.ts';
 import { columnsOf, type RowChange } from './tables.ts';
 
 /** A proven difference that a caller can see. */
@@ -54,7 +55,7 @@ const WORDINGS: Readonly<Record<Difference['kind'], Wording>> = {
 		checks: ['event-order', 'lost-update', 'ignored-condition'],
 		summary: 'Two requests have ended as they do in no serial order.',
 		remedy:
-			'Let the late handler check that its row is still as it expects. If the order of two events matters, give them the same key.',
+			'Let the late handler check that its row is still as it expects, or change it by an amount. If the order of two events matters, give them the same key.',
 	},
 	overtaken: {
 		name: ({ name }) => `race in ${name}`,
@@ -64,11 +65,25 @@ const WORDINGS: Readonly<Record<Difference['kind'], Wording>> = {
 			'If the order of two events matters, give them the same key. Otherwise let each handler work in either order.',
 	},
 	crash: {
-		name: (run) => `a crash changes the effect of ${outermostOf(run).name}`,
+		name: nameOfCrash,
 		checks: ['repeated-effect', 'partial-effect', 'nondeterministic-saga'],
 		summary: 'After a crash and a retry, a request has ended as it does not without them.',
 		remedy:
 			'Commit all effects in one `tx`, or use a job or a saga. Derive ids from `commandId`. Declare `idempotent` only if a second run changes nothing.',
+	},
+	'cut short': {
+		name: nameOfCrash,
+		checks: ['partial-effect', 'repeated-effect'],
+		summary:
+			'A crash after a commit has ended a handler. Its retry gets the recorded response, so the rest never runs.',
+		remedy: 'Enqueue a job or emit an event in the transaction.',
+	},
+	'new key': {
+		name: nameOfCrash,
+		checks: ['repeated-effect'],
+		summary:
+			'After a crash, a retry has sent a request under another idempotency key. So it takes effect twice.',
+		remedy: 'Use `commandId`, or the `idempotencyKey` of the step.',
 	},
 	rerun: {
 		name: ({ name }) => `a retried transaction changes the effect of ${name}`,
@@ -100,7 +115,7 @@ const WORDINGS: Readonly<Record<Difference['kind'], Wording>> = {
 };
 
 const LETTERS = 'AB';
-const ROWS_SHOWN = 4;
+const ROWS_SHOWN = 12;
 const SETUP_SHOWN = 12;
 const VALUE_MAX = 300;
 
@@ -109,10 +124,17 @@ export function nameOfDifference({ kind, run }: Difference): string {
 	return WORDINGS[kind].name(run);
 }
 
+function nameOfCrash(run: HandlerRun): string {
+	return `a crash changes the effect of ${outermostOf(run).name}`;
+}
+
 /** Whether a comment at a line of the blamed handler gives a reason. */
 export function isDismissedAnomaly(difference: Difference, sources: Sources): boolean {
-	const { execution, run } = difference;
-	const own = execution.runs.filter((one) => callersOf(one).some(({ name }) => name === run.name));
+	const { execution, references, action } = difference;
+	// The lost part of a handler has run only in the reference.
+	const { run } = action ?? difference;
+	const runs = [...execution.runs, ...((action && references[0]?.runs) ?? [])];
+	const own = runs.filter((one) => callersOf(one).some(({ name }) => name === run.name));
 	const sites = own.flatMap(({ transactions, actions }) => [
 		...transactions.flatMap(sitesOf),
 		...actions.map(({ site }) => site),
@@ -126,13 +148,19 @@ export function isDismissedAnomaly(difference: Difference, sources: Sources): bo
 /** Describes the calls, their schedule, and how its outcome differs. */
 export function messageOfAnomaly(
 	{ difference, witnesses, requests, cause }: Anomaly,
-	setup: readonly ReferenceRequest[],
+	{ setup, outputs }: { readonly setup: readonly ReferenceRequest[] } & Pick<State, 'outputs'>,
 	sources: Sources,
 ): string {
 	const { execution, references, fields, kind } = difference;
 	const shown = references.filter(({ schedule }) => schedule.kind === 'serial');
-	const earlier =
-		setup.length > SETUP_SHOWN ? [`${setup.length} requests`] : setup.map(requestText);
+	// This run may have generated other ids than the one that has saved the calls.
+	const requestText = (one: ReferenceRequest): string =>
+		isCall(one) ? callText({ ...one, ...linked(one, outputs) }) : nameOfRequest(one);
+	const hidden = setup.length - SETUP_SHOWN;
+	const earlier = [
+		...(hidden > 0 ? [`${hidden} earlier requests, which the saved finding lists`] : []),
+		...setup.slice(-SETUP_SHOWN).map(requestText),
+	];
 	return runOutside(() => {
 		const summary = [
 			WORDINGS[kind].summary,
@@ -166,9 +194,11 @@ function suspicionOf(difference: Difference, sources: Sources): Suspicion {
 }
 
 function linesOf(
-	{ kind, run, execution, fields }: Difference,
+	{ kind, run, execution, fields, action }: Difference,
 	sources: Sources,
 ): readonly SuspectLine[] {
+	if (action !== undefined)
+		return [{ role: kind === 'new key' ? 'sent' : 'lost', sites: [action.site], isOwn: true }];
 	const writes = (step: Step): boolean =>
 		fieldsOf(step.changes).some((one) => fields.includes(one));
 	const own = execution.steps.filter((step) => callersOf(step.run).includes(run));
@@ -249,7 +279,6 @@ function outcomeLines(
 	return [
 		...ran.map((number) => `${LETTERS[number]} ${replyText(replies[number] as Reply)}`),
 		...sent
-			.filter(({ action }) => action.end !== undefined)
 			.slice(0, ROWS_SHOWN)
 			.map(
 				({ request, action }) => `${LETTERS[request]} sends ${truncated(action.target, VALUE_MAX)}`,
@@ -257,6 +286,7 @@ function outcomeLines(
 		...(differing.length > 0
 			? differing.slice(0, ROWS_SHOWN).map(changeText)
 			: ['These rows stay as they were.']),
+		...(differing.length > ROWS_SHOWN ? [`and ${differing.length - ROWS_SHOWN} more rows`] : []),
 	];
 }
 
@@ -276,8 +306,7 @@ function orderText(schedule: Schedule): string {
 	return letters.length === 1 ? `${letters[0]} alone` : letters.join(', then ');
 }
 
-function requestText(request: ReferenceRequest): string {
-	if (!isCall(request)) return nameOfRequest(request);
+function callText(request: ReferenceCall): string {
 	return `${request.operation} ${valueText(request.input)}`.trim() + callerText(request.principal);
 }
 

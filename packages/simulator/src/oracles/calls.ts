@@ -1,12 +1,21 @@
 import type { PlannedCall } from '../workload/callers.ts';
 import { isScalar, type Scalar } from '../workload/entity.ts';
 import type { CallLink } from '../workload/script/script.ts';
-import { shortNameOf } from '../workload/targets.ts';
+import { shortNameOf, type Target } from '../workload/targets.ts';
 import type { ReferenceCall } from './counterexample.ts';
 import { type Leaf, leavesOf } from './facts.ts';
 import { FIRST_ID } from './reference-run.ts';
 
 export type Draft = Omit<PlannedCall, 'idempotencyKey'>;
+
+/** The same call, to be made again under another key. */
+export function draftOf(
+	{ operation, input, principal }: ReferenceCall,
+	targets: readonly Target[],
+): Draft {
+	const target = targets.find((one) => operation === shortNameOf(one.operation)) as Target;
+	return { target, input, principal };
+}
 
 /** The values in a call that can name a row. */
 export function scalarsOf({

@@ -5,18 +5,19 @@ import { isCall, type ReferenceCall, type ReferenceRequest } from './counterexam
 import type { Difference } from './difference.ts';
 import { type Facts, factsOfEffect, factsOfReply, type VolatileFields } from './facts.ts';
 import { leftoversIn } from './leftovers.ts';
-import { factsOfResults, looksAlike, observedRaceIn } from './observers.ts';
+import { factsOfResults, hasKey, looksAlike, observedRaceIn } from './observers.ts';
 import type { Execution, ReferenceRun, Reply, Schedule, State } from './reference-run.ts';
 import {
 	areAlike,
+	crashIn,
 	errorIn,
 	haveSameStatuses,
-	interruptionIn,
 	overtakingIn,
 	pausedReaderOf,
 	peersOf,
 	raceIn,
 	readsTwice,
+	rerunIn,
 } from './verdicts.ts';
 
 /** The parts that all comparisons of one run share. */
@@ -52,6 +53,9 @@ type Preempted = Extract<Schedule, { kind: 'preempted' }>;
 /** Each has other times and other generated ids than variant 0. */
 export const VARIANTS: readonly number[] = [1, 2, 3];
 
+/** They compare a disturbed request with the same one alone. */
+const VERDICTS = { postponed: overtakingIn, crash: crashIn, rerun: rerunIn };
+
 /** Runs the schedules of one or two requests from one state, and judges them. */
 export class Comparison {
 	readonly requests: readonly ReferenceRequest[];
@@ -70,12 +74,17 @@ export class Comparison {
 		const serial = await this.#serial(0);
 		if (!serial.every(({ isComplete }) => isComplete)) return [];
 		if (this.requests.length === 2) return serial.flatMap((one) => this.#preemptionsOf(one));
-		const [{ schedule, steps }] = serial as [Execution];
+		const [{ schedule, steps, sent }] = serial as [Execution];
 		const commits = steps.flatMap(({ transactions }) => transactions.filter(hasEffect));
 		const crashes = commits
 			.slice(0, limits.pausesOfRequest)
 			.map((_, index): Schedule => ({ kind: 'crash', commit: index + 1 }));
-		return [schedule, ...crashes, { kind: 'rerun' }, ...postponementsOf(steps)];
+		const retries = sent
+			.slice(0, limits.pausesOfRequest)
+			.flatMap((one, index): Schedule | [] =>
+				hasKey(one) ? { kind: 'crash', sent: index + 1 } : [],
+			);
+		return [schedule, ...crashes, ...retries, { kind: 'rerun' }, ...postponementsOf(steps)];
 	}
 
 	/** Runs a schedule once, so its difference may be due to a time or a random value. */
@@ -88,10 +97,8 @@ export class Comparison {
 		for (const step of execution.steps)
 			if (step.hasEffect) for (const { name } of callersOf(step.run)) checked.add(name);
 		if (schedule.kind === 'serial') return await this.#leftoverIn(execution, variant);
-		if (schedule.kind === 'postponed')
-			return overtakingIn(execution, serial[0] as Execution, volatile);
 		if (schedule.kind !== 'preempted')
-			return interruptionIn(execution, serial[0] as Execution, volatile);
+			return VERDICTS[schedule.kind](execution, serial[0] as Execution, volatile);
 		return await this.#raceIn(execution, { schedule, serial, variant });
 	}
 

@@ -1,4 +1,4 @@
-import type { HandlerRun } from '../recording/records.ts';
+import type { Action, HandlerRun } from '../recording/records.ts';
 import type { Execution } from './reference-run.ts';
 
 /** How an execution differs from all that would be acceptable. */
@@ -8,6 +8,7 @@ export interface Difference {
 	 * - `late step`: later work of a request has overwritten or missed another request.
 	 * - `overtaken`: a request has another effect if a part of its own work comes later.
 	 * - `crash`, `rerun`: a request has another effect if it is interrupted.
+	 * - `cut short`, `new key`: a crash has lost the rest of a handler, or has repeated an external effect.
 	 * - `leftover`: a rejected request has changed an earlier row.
 	 * - `memory`, `other instance`: a new process responds unlike one that has served all requests, or only the queries.
 	 */
@@ -16,6 +17,8 @@ export interface Difference {
 		| 'late step'
 		| 'overtaken'
 		| 'crash'
+		| 'cut short'
+		| 'new key'
 		| 'rerun'
 		| 'leftover'
 		| 'memory'
@@ -25,6 +28,8 @@ export interface Difference {
 	readonly references: readonly Execution[];
 	/** The handler that is to blame. */
 	readonly run: HandlerRun;
+	/** The call or the request that was lost or repeated. */
+	readonly action?: Action;
 	/** The differing fields: see `Facts`. */
 	readonly fields: readonly string[];
 	/** If the references lack other effects too: a response shows the difference only if it has one of these values. */

@@ -1,5 +1,5 @@
 import { type Recording, textOf } from '../recording/recording.ts';
-import type { HandlerRun } from '../recording/records.ts';
+import type { Action, HandlerRun } from '../recording/records.ts';
 import type { ReferenceRequest } from './counterexample.ts';
 
 interface Stored {
@@ -12,6 +12,10 @@ interface Stored {
 export class ExternalResponses {
 	/** Whether the process has crashed, but is still running its last event. */
 	isCutOff = false;
+	/** The requests that have not left it for that reason. */
+	readonly unsent: WeakSet<Action> = new WeakSet();
+	/** Called when a server has got a request. */
+	onSent: ((action: Action) => void) | undefined;
 
 	readonly #recording: Recording;
 	readonly #stored = new Map<string, Stored>();
@@ -31,8 +35,11 @@ export class ExternalResponses {
 		send: () => Promise<Response>,
 		causeOf: (run: HandlerRun) => ReferenceRequest | undefined,
 	): Promise<Response> {
-		if (this.isCutOff) return await Promise.withResolvers<Response>().promise;
 		const { run } = this.#recording.scope;
+		const action = run?.actions.at(-1);
+		if (action !== undefined && this.isCutOff) this.unsent.add(action);
+		else if (action !== undefined) this.onSent?.(action);
+		if (this.isCutOff) return await Promise.withResolvers<Response>().promise;
 		if (run === undefined) return await send();
 		const handler = `${textOf(causeOf(run))} ${run.name}`;
 		const keys = this.#keys.getOrInsert(handler, []);

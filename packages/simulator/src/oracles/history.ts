@@ -10,7 +10,7 @@ import { registersUsers } from '../workload/principals.ts';
 import { isJson } from '../workload/script/script.ts';
 import { shortNameOf, type Target } from '../workload/targets.ts';
 import type { WorkloadWorld } from '../workload/workload-world.ts';
-import { type Calls, type Draft, mayBeGenerated, scalarsOf } from './calls.ts';
+import { type Calls, type Draft, draftOf, mayBeGenerated, scalarsOf } from './calls.ts';
 import {
 	isCall,
 	nameOfRequest,
@@ -20,7 +20,8 @@ import {
 import type { Entry } from './entry.ts';
 import type { ReferenceRun, Reply, State } from './reference-run.ts';
 import { RelatedCalls, subjectOf } from './related-calls.ts';
-import { readsEarly } from './verdicts.ts';
+import { twinOf } from './twins.ts';
+import { checksFirst } from './verdicts.ts';
 
 export interface HistoryParts {
 	readonly host: WorkloadWorld;
@@ -42,6 +43,8 @@ const IMITATION_SHARE = 0.15;
 /** Makes the calls of a generated workload one at a time, and saves the state after each. */
 export class History {
 	readonly entries: Entry[] = [];
+	/** For each entry that has taken the last of something: the call that has then been rejected. */
+	readonly rivalsAtLimit: Map<Entry, Draft> = new Map();
 
 	readonly #parts: HistoryParts;
 	readonly #aliases: Aliases;
@@ -156,7 +159,7 @@ export class History {
 		}
 	}
 
-	/** A stale check matters only at a limit. So it repeats the largest call of each command that reads early, until that is rejected. */
+	/** A stale check matters only at a limit. So it repeats the largest and the first call of each command that checks first, until they are rejected. */
 	async #exhaust(): Promise<void> {
 		const sizeOf = ({ input }: ReferenceCall): number =>
 			Math.max(
@@ -166,17 +169,44 @@ export class History {
 				),
 			);
 		const calls = this.entries
-			.filter(({ execution }) => readsEarly(execution) && execution.changes.length > 0)
+			.filter(({ execution }) => checksFirst(execution) && execution.changes.length > 0)
+			.filter(({ execution }) => execution.replies[0]?.status !== 'is rejected')
 			.map(({ request }) => request)
-			.filter(isCall)
-			.sort((left, right) => sizeOf(left) - sizeOf(right));
-		for (const target of this.#parts.targets) {
-			const call = calls.findLast(({ operation }) => operation === shortNameOf(target.operation));
-			for (let left = REPEATS_MAX; call !== undefined && left > 0; left--) {
-				const { kind } = await this.#send({ target, input: call.input, principal: call.principal });
-				if (kind !== 'result' || this.entries.at(-1)?.execution.changes.length === 0) break;
+			.filter(isCall);
+		const send = async (call: ReferenceCall): Promise<unknown> => {
+			const outcome = await this.#send(this.#draftOf(call));
+			return outcome.kind === 'result' ? outcome.value : undefined;
+		};
+		for (const own of Map.groupBy(calls, nameOfRequest).values()) {
+			const largest = own.toSorted((left, right) => sizeOf(left) - sizeOf(right)).slice(-1);
+			for (const call of new Set([...largest, ...own.slice(0, 1)])) {
+				const twins = (call.links ?? []).map(
+					(link) => () => twinOf(call, link, { entries: this.entries, send }),
+				);
+				for (const prepare of [async () => call, ...twins]) if (await this.#repeat(prepare)) break;
 			}
 		}
+	}
+
+	/** Each call is prepared before the last one is made, so that the two can race. @returns Whether any has had an effect. */
+	async #repeat(prepare: () => Promise<ReferenceCall | undefined>): Promise<boolean> {
+		let accepted: Entry | undefined;
+		let call = await prepare();
+		for (let left = REPEATS_MAX; call !== undefined && left > 0; left--) {
+			const [draft, next] = [this.#draftOf(call), await prepare()];
+			const { kind } = await this.#send(draft);
+			const entry = this.entries.at(-1);
+			if (kind !== 'result' || entry?.execution.changes.length === 0) {
+				if (accepted !== undefined) this.rivalsAtLimit.set(accepted, draft);
+				break;
+			}
+			[accepted, call] = [entry, next];
+		}
+		return accepted !== undefined;
+	}
+
+	#draftOf(call: ReferenceCall): Draft {
+		return draftOf(call, this.#parts.targets);
 	}
 
 	async #send(plan: Draft): Promise<Outcome> {

@@ -1,7 +1,7 @@
 // The part of an outcome that callers and external servers have seen, beside the rows.
 import { runOutside } from '../kernel/kernel.ts';
 import { linesOf } from '../recording/call-site.ts';
-import { isCompensation, mayHaveEffect } from '../recording/records.ts';
+import { type Action, isCompensation, mayHaveEffect } from '../recording/records.ts';
 import { nameOfRequest, type ReferenceRequest } from './counterexample.ts';
 import type { Difference } from './difference.ts';
 import {
@@ -74,13 +74,23 @@ export function haveSameResults(
 
 /** Whether a crash has kept a request from its server for good. */
 export function hasLostRequest(crashed: Execution, alone: Execution): boolean {
-	const kindsOf = ({ sent }: Execution): ReadonlySet<string> =>
-		new Set(
-			sent
-				.filter(({ action }) => action.end !== undefined)
-				.map(({ action }) => `${action.run.name} ${action.target.split('/', 3).join('/')}`),
-		);
+	const kindsOf = ({ sent }: Execution): ReadonlySet<string> => new Set(sent.map(kindOf));
 	return !kindsOf(alone).isSubsetOf(kindsOf(crashed));
+}
+
+/** Finds a request that a retry has sent under another idempotency key. */
+export function repeatedRequestIn(crashed: Execution, alone: Execution): Action | undefined {
+	const countOf = ({ sent }: Execution, kind: string): number =>
+		keysOf(sent.filter((one) => kindOf(one) === kind)).size;
+	return crashed.sent.filter(hasKey).find((one) => {
+		const usual = countOf(alone, kindOf(one));
+		return usual > 0 && countOf(crashed, kindOf(one)) > usual;
+	})?.action;
+}
+
+/** Each idempotency key asks for one effect. A request without one may be a search. */
+export function hasKey({ action }: Sent): boolean {
+	return action.options !== undefined && mayHaveEffect(action.target);
 }
 
 /** Whether a server without a double could have declined one of two requests that never both reach it in a reference. */
@@ -118,18 +128,22 @@ function idsOf({ changes, replies }: Execution): Facts {
 	return new Map(sharedIdsIn([...cellsOf(changes), ...results]));
 }
 
-/** Each idempotency key asks for one effect. A request without one may be a search. */
 function haveSameKeys(left: Execution, right: Execution): boolean {
-	const textOf = ({ sent }: Execution): string => {
-		const keyed = sent.filter(
-			({ action }) => action.options !== undefined && mayHaveEffect(action.target),
-		);
-		return [...Map.groupBy(keyed, lineOf)]
-			.map(([line, own]) => `${line} ${new Set(own.map(({ action }) => action.options)).size}`)
+	const textOf = ({ sent }: Execution): string =>
+		[...Map.groupBy(sent.filter(hasKey), lineOf)]
+			.map(([line, own]) => `${line} ${keysOf(own).size}`)
 			.sort()
 			.join();
-	};
 	return textOf(left) === textOf(right);
+}
+
+function keysOf(sent: readonly Sent[]): ReadonlySet<unknown> {
+	return new Set(sent.filter(hasKey).map(({ action }) => action.options));
+}
+
+/** The handler with the command or the origin. It is coarser than `lineOf`, because a resumed saga has other stacks. */
+export function kindOf({ action }: Pick<Sent, 'action'>): string {
+	return `${action.run.name} ${action.target.split('/', 3).join('/')}`;
 }
 
 /** A URL may have random ids, so the code that sends a request stands for its kind. */

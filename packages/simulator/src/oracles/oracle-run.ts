@@ -81,7 +81,7 @@ export class OracleRun {
 		};
 		const history = new History(parts, first, this.#options);
 		await history.run();
-		const { entries } = history;
+		const { entries, rivalsAtLimit } = history;
 		const successful = successPathOf(entries);
 		const oracles: Oracles = {
 			...this.#oracles,
@@ -92,6 +92,7 @@ export class OracleRun {
 			...parts,
 			oracles,
 			entries,
+			rivalsAtLimit,
 			hint: (text) => this.#hints.add(text),
 			found: async (anomaly, earlier) => {
 				if (isDismissedAnomaly(anomaly.difference, host.recording.sources)) return false;
@@ -117,7 +118,11 @@ export class OracleRun {
 		if (anomaly === undefined) return;
 		const { difference } = anomaly;
 		host.fail('anomaly', nameOfDifference(difference), {
-			message: messageOfAnomaly(anomaly, setup, host.recording.sources),
+			message: messageOfAnomaly(
+				anomaly,
+				{ setup, outputs: this.reference.outputs },
+				host.recording.sources,
+			),
 			runs: [difference.run, ...difference.execution.steps.map(({ run }) => run)],
 		});
 	}

@@ -29,6 +29,8 @@ export type Schedule =
 	| { readonly kind: 'postponed'; readonly turn: number }
 	/** The process of one request crashes at a commit, from 1. Its caller retries. */
 	| { readonly kind: 'crash'; readonly commit: number }
+	/** The same when an external server has got one of its `Sent` requests, from 1. */
+	| { readonly kind: 'crash'; readonly sent: number }
 	/** Each transaction of one request is rolled back once, as after a conflict. */
 	| { readonly kind: 'rerun' };
 
@@ -66,13 +68,14 @@ export interface Execution {
 	readonly isComplete: boolean;
 }
 
-const UNSAFE = /^(?:POST|PUT|PATCH|DELETE) /;
 const PATIENCE_MS = 12_000;
 /** A request that takes longer beside a paused one probably waits for its lock. */
 const RIVAL_PATIENCE_MS = 300;
 /** Longer than any poll of the platform for due work, and than the interval at which it saves cursors. */
 const REST_MS = 1_100;
 const RESTS_MAX = 3;
+/** Enough for those rests. */
+const APPROACH_MS = 10_000;
 /** Each variant is this much later, so that times differ even in whole seconds. */
 const SHIFT_MS = 1_237;
 const ID_GAP = 100;
@@ -196,6 +199,15 @@ export class ReferenceRun {
 		return await this.rest();
 	}
 
+	/** Returns the state shortly before the timer among some requests, in which all earlier timers have run. */
+	async approach(state: State, requests: readonly ReferenceRequest[]): Promise<State> {
+		const index = timerOf(requests, state);
+		const ms = (state.timers[index]?.dueMs ?? 0) - APPROACH_MS - state.wallMs;
+		if (index <= 0 || ms <= 0) return state;
+		await this.restore(state);
+		return (await this.skip(ms)) ? this.save() : state;
+	}
+
 	/** @param variant From 1 on, it also waits for work that the platform would find only by polling. */
 	async execute(
 		state: State,
@@ -250,7 +262,7 @@ export class ReferenceRun {
 			hadResponded: false,
 			sent: runs
 				.flatMap(({ actions }) => actions)
-				.filter(({ kind, target }) => kind === 'fetch' && UNSAFE.test(target))
+				.filter((action) => isUnsafe(action) && !this.#responses.unsent.has(action))
 				.map((action) => ({ request: this.#dispatcher.requestOf(action.run), action })),
 			thrown,
 			isComplete: hasEnded && replies.every(({ status }) => status !== 'fails'),
@@ -264,9 +276,7 @@ export class ReferenceRun {
 	 */
 	#skipToTimer(variant: number): number {
 		const { timers } = this.#tables.read();
-		const index = timers.findIndex(({ command }) =>
-			this.#requests.some((request) => !isCall(request) && request.timer === command),
-		);
+		const index = timerOf(this.#requests, { timers });
 		const dueMs = timers[index]?.dueMs;
 		if (dueMs === undefined) return index;
 		const shiftMs = shiftOf(variant, dueMs, { timers: timers.slice(index + 1) });
@@ -277,7 +287,7 @@ export class ReferenceRun {
 	#follow(schedule: Schedule, pause: Pause): Promise<boolean> {
 		if (schedule.kind === 'preempted') return this.#preempt(schedule, pause);
 		if (schedule.kind === 'postponed') return this.#postpone(schedule.turn, pause);
-		if (schedule.kind === 'crash') return this.#crash(schedule.commit, pause);
+		if (schedule.kind === 'crash') return this.#crash(schedule, pause);
 		return this.#runInOrder(schedule.kind === 'serial' ? schedule.order : [0]);
 	}
 
@@ -309,21 +319,30 @@ export class ReferenceRun {
 		return hasEnded;
 	}
 
-	async #crash(commit: number, pause: Pause): Promise<boolean> {
-		const { recording } = this.#host;
-		let commits = 0;
+	async #crash(schedule: Extract<Schedule, { kind: 'crash' }>, pause: Pause): Promise<boolean> {
+		const [{ recording }, responses] = [this.#host, this.#responses];
+		let left = 'commit' in schedule ? schedule.commit : schedule.sent;
 		let isAnswered = false;
-		recording.onCommit = (transaction) => {
-			if (transaction.run === undefined || !hasEffect(transaction) || ++commits !== commit) return;
+		const count = (): void => {
+			if (--left !== 0) return;
 			isAnswered = this.#replies[0]?.status !== 'waits';
 			this.#machine.freeze();
-			this.#responses.isCutOff = true;
+			responses.isCutOff = true;
 		};
-		const until = (): boolean => commits >= commit;
+		if ('commit' in schedule)
+			recording.onCommit = (transaction) => {
+				if (transaction.run !== undefined && hasEffect(transaction)) count();
+			};
+		else
+			responses.onSent = (action) => {
+				if (isUnsafe(action)) count();
+			};
+		const until = (): boolean => left <= 0;
 		const hasCrashed =
 			this.#send(0) && (await this.#dispatcher.dispatch({ until, patienceMs: PATIENCE_MS }));
 		recording.onCommit = undefined;
-		this.#responses.isCutOff = false;
+		responses.onSent = undefined;
+		responses.isCutOff = false;
 		if (!hasCrashed) return false;
 		pause.resumedAt = this.#dispatcher.steps.length;
 		await this.restart();
@@ -364,10 +383,24 @@ export class ReferenceRun {
 
 type Pause = { -readonly [Name in 'resumedAt' | 'hadResponded']: Execution[Name] };
 
+/** The place of the timer that one of some requests waits for; -1 if none does. */
+function timerOf(
+	requests: readonly ReferenceRequest[],
+	{ timers }: Pick<Content, 'timers'>,
+): number {
+	return timers.findIndex(({ command }) =>
+		requests.some((request) => !isCall(request) && request.timer === command),
+	);
+}
+
 /** Stays well before the next timer. */
 function shiftOf(variant: number, nowMs: number, { timers }: Pick<Content, 'timers'>): number {
 	const gapMs = (timers[0]?.dueMs ?? Infinity) - nowMs;
 	return variant ** 2 * Math.max(0, Math.min(SHIFT_MS, Math.floor(gapMs / 20)));
+}
+
+function isUnsafe({ kind, target }: Action): boolean {
+	return kind === 'fetch' && /^(?:POST|PUT|PATCH|DELETE) /.test(target);
 }
 
 function replyOf(error: unknown): Reply {

@@ -152,7 +152,7 @@ export class Replay {
 			if (hasEffect && !(await reference.rest())) return undefined;
 			if (hasEffect && requests.length === 0) states.push(reference.save());
 		}
-		return [...states, reference.save()];
+		return [...states, await reference.approach(reference.save(), requests)];
 	}
 }
 

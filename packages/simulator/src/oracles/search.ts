@@ -2,7 +2,7 @@ import { limits } from '../limits.ts';
 import { textOf } from '../recording/recording.ts';
 import { shortNameOf, type Target } from '../workload/targets.ts';
 import { type Anomaly, nameOfDifference } from './anomaly.ts';
-import type { Draft } from './calls.ts';
+import { type Draft, draftOf } from './calls.ts';
 import { Comparison, type Oracles } from './comparison.ts';
 import {
 	isCall,
@@ -23,6 +23,7 @@ import { readsEarly, readsTwice } from './verdicts.ts';
 export interface SearchParts extends HistoryParts {
 	readonly oracles: Oracles;
 	readonly entries: readonly Entry[];
+	readonly rivalsAtLimit: ReadonlyMap<Entry, Draft>;
 	/** Takes each anomaly that a caller can see, with the entries before it. Returns whether it will be reported. */
 	found(anomaly: Anomaly, earlier: readonly Entry[]): Promise<boolean>;
 	/** Takes the names of requests with a difference that fails nothing. */
@@ -54,8 +55,9 @@ export class Search {
 
 	/** Call it directly after the history, whose process it examines first. */
 	async run(): Promise<void> {
-		const { entries, choices, reference } = this.#parts;
+		const { choices, reference, rivalsAtLimit } = this.#parts;
 		await this.#examineMemory();
+		const entries = [...this.#parts.entries, ...(await this.#missedTimers())];
 		const effective = entries.filter(
 			({ execution }) => readsTwice(execution) || execution.steps.some((step) => step.hasEffect),
 		);
@@ -63,7 +65,8 @@ export class Search {
 		const ranks = new Map(
 			entries.map((entry, index) => [
 				entry,
-				Number(isLastAccepted(entry, entries[index + 1])) + choices.below(1),
+				(rivalsAtLimit.has(entry) ? 2 : Number(isLastAccepted(entry, entries[index + 1]))) +
+					choices.below(1),
 			]),
 		);
 		const ranked = effective.toSorted(
@@ -100,10 +103,8 @@ export class Search {
 	async #examineMemory(): Promise<void> {
 		const { entries, oracles, host, calls, targets, found } = this.#parts;
 		const outputs = entries.at(-1)?.after.outputs ?? new Map();
-		const again = ({ operation, input, principal }: ReferenceCall): ReferenceCall => {
-			const target = targets.find((one) => operation === shortNameOf(one.operation)) as Target;
-			return calls.make({ target, input, principal }, outputs);
-		};
+		const again = (call: ReferenceCall): ReferenceCall =>
+			calls.make(draftOf(call, targets), outputs);
 		const callsOf = (some: readonly Entry[]): readonly ReferenceCall[] =>
 			some.map(({ request }) => request).filter(isCall);
 		const asked = callsOf(entries).filter((call) => oracles.reference.isQuery(call));
@@ -123,6 +124,31 @@ export class Search {
 		}
 	}
 
+	/** Later calls may have cancelled each timer of a command. So it fires some in the states that have just got them. */
+	async #missedTimers(): Promise<readonly Entry[]> {
+		const { entries, reference } = this.#parts;
+		const fired = entries.filter(({ execution }) => execution.changes.length > 0);
+		const missed: Entry[] = [];
+		for (const { before: old, after: before } of this.#hasFound ? [] : entries) {
+			const added = before.timers.find(({ command }) =>
+				old.timers.every((one) => one.command !== command),
+			);
+			if (added === undefined) continue;
+			const request = { timer: added.command };
+			const name = nameOfRequest(request);
+			if (
+				fired.some((one) => nameOfRequest(one.request) === name) ||
+				!this.#isWithin(name, TURNS.alone)
+			)
+				continue;
+			await reference.restore(await reference.approach(before, [request]));
+			const execution = await reference.perform(request);
+			if (execution.isComplete && (await reference.rest()))
+				missed.push({ request, execution, before, after: reference.save() });
+		}
+		return missed;
+	}
+
 	/** Interrupts the requests of each kind. One that has taken the last of something could not take effect twice, so it comes last. */
 	async #examineAlone(kinds: readonly (readonly Entry[])[]): Promise<void> {
 		for (let turn = 0; turn < TURNS.alone; turn++) {
@@ -138,7 +164,6 @@ export class Search {
 		// A call with one step cannot be paused. It still runs as the rival of others.
 		const lastEffect = execution.steps.findLastIndex((step) => step.hasEffect);
 		if (isCall(request) && !readsTwice(execution) && lastEffect < 1) return;
-		if (execution.replies[0]?.status === 'is rejected') return;
 		for (const target of this.#parts.targets) {
 			if (target.operation.kind === 'command' && !this.#isOver)
 				await this.#examineRivals(entry, target);
@@ -148,13 +173,18 @@ export class Search {
 	/** Looks for a rival that has an effect after the request, and for one that has an effect only before it. */
 	async #examineRivals(entry: Entry, target: Target): Promise<void> {
 		const { request, execution, before, after } = entry;
-		const { calls } = this.#parts;
-		const drafts = this.#related.about(subjectOf([request], [execution]), target, RIVALS_TRIED);
+		const { calls, rivalsAtLimit } = this.#parts;
 		const isOwn = isCall(request) && request.operation === shortNameOf(target.operation);
+		const related = this.#related.about(subjectOf([request], [execution]), target, RIVALS_TRIED);
+		const atLimit = isOwn && rivalsAtLimit.get(entry);
+		const drafts = atLimit ? [atLimit, ...related] : related;
+		// The same call may conflict at an earlier step than others do, or write the same values.
+		const isSame = ({ input, principal }: Draft): boolean =>
+			isOwn && textOf([input, principal]) === textOf([request.input, request.principal]);
 		const idle: Draft[] = [];
 		const rivals: (readonly [when: string, Draft, Execution])[] = [];
 		for (const draft of drafts) {
-			if (rivals.length >= (readsEarly(execution) && isOwn ? 3 : 1)) break;
+			if (rivals.length >= (isOwn ? 3 : 1)) break;
 			const tried = await this.#try(draft, after);
 			if (tried === undefined) idle.push(draft);
 			else rivals.push(['after', draft, tried]);
@@ -162,7 +192,7 @@ export class Search {
 		for (const draft of idle) {
 			const tried = await this.#try(draft, before);
 			if (tried !== undefined) rivals.unshift(['only before', draft, tried]);
-			if (tried !== undefined) break;
+			if (tried !== undefined && !isSame(draft)) break;
 		}
 		for (const [when, draft, tried] of rivals) {
 			const rival = calls.make(draft, when === 'after' ? after.outputs : before.outputs);
@@ -175,8 +205,17 @@ export class Search {
 				!disturbs(tried, execution)
 			)
 				continue;
-			const pair = [kindOf(request, execution), when, kindOf(rival, tried), ...shared].join();
-			if (this.#isWithin(pair, readsEarly(execution) && shared.length > 0 ? 3 : 1))
+			const pair = [
+				kindOf(request, execution),
+				when,
+				kindOf(rival, tried),
+				isSame(draft),
+				...shared,
+			].join();
+			if (
+				draft === atLimit ||
+				this.#isWithin(pair, readsEarly(execution) && shared.length > 0 ? 3 : 1)
+			)
 				await this.#compare(entry, [request, rival], [tried]);
 		}
 	}
@@ -198,9 +237,13 @@ export class Search {
 		requests: readonly ReferenceRequest[],
 		others: readonly Execution[],
 	): Promise<void> {
-		const { oracles, entries, found, hint } = this.#parts;
+		const { oracles, reference, entries, found, hint } = this.#parts;
 		if (this.#hasFound) return;
-		const comparison = new Comparison(oracles, entry.before, requests);
+		const comparison = new Comparison(
+			oracles,
+			await reference.approach(entry.before, requests),
+			requests,
+		);
 		this.#unchanged = undefined;
 		for (const schedule of await comparison.schedules()) {
 			const suspected = await comparison.differenceIn(schedule);
@@ -212,7 +255,11 @@ export class Search {
 			const { difference, witnesses } = proof;
 			const isVisible = difference.isSeen || witnesses.length > 0;
 			if (difference.excuse === undefined && isVisible) {
-				const earlier = entries.slice(0, entries.indexOf(entry));
+				// The entry of a missed timer is not in the history, but its state is.
+				const earlier = entries.slice(
+					0,
+					entries.findIndex(({ after }) => after === entry.before) + 1,
+				);
 				this.#hasFound = await found({ ...proof, requests, probes }, earlier);
 				if (this.#hasFound) return;
 				continue;
@@ -264,7 +311,9 @@ function isLastAccepted({ request }: Entry, next: Entry | undefined): boolean {
 function sharedTables(left: Execution, right: Execution): readonly string[] {
 	const isShared = ({ table, key }: Execution['changes'][number]): boolean =>
 		right.changes.some((other) => other.table === table && other.key === key);
-	return [...new Set(left.changes.filter(isShared).map(({ table }) => table))];
+	// A compensated request has no net change.
+	const changes = left.steps.flatMap((step) => step.changes);
+	return [...new Set(changes.filter(isShared).map(({ table }) => table))];
 }
 
 /** Whether a rival has changed the database of a query that `readsTwice`. */

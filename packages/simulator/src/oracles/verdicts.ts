@@ -1,10 +1,30 @@
-import { callersOf, type HandlerRun, isCompensation, outermostOf } from '../recording/records.ts';
+import {
+	type Action,
+	callersOf,
+	type HandlerRun,
+	isCompensation,
+	outermostOf,
+} from '../recording/records.ts';
 import type { Difference } from './difference.ts';
 import type { Step } from './dispatcher.ts';
 import { factsOfEffect, factsOfRows, fieldsOf, type VolatileFields } from './facts.ts';
-import { hasLostRequest, haveSameResults, mayBeArbitrated } from './observers.ts';
+import {
+	hasLostRequest,
+	haveSameResults,
+	kindOf,
+	mayBeArbitrated,
+	repeatedRequestIn,
+} from './observers.ts';
 import type { Execution } from './reference-run.ts';
 import { columnsOf, type RowChange } from './tables.ts';
+
+/** The parts of a preempted execution that its verdict needs. */
+interface Rivalry {
+	/** The steps of the paused request that have had an effect after its pause. */
+	readonly late: readonly Step[];
+	readonly peers: readonly Execution[];
+	readonly volatile: VolatileFields;
+}
 
 /** Whether two executions have the same statuses and the same effect. */
 export function areAlike(left: Execution, right: Execution, volatile: VolatileFields): boolean {
@@ -41,6 +61,12 @@ function readerOf({ run, transactions }: Step): HandlerRun | undefined {
 /** Whether a command reads before its transaction, which is how most races begin. */
 export function readsEarly({ steps }: Execution): boolean {
 	return steps.some((step) => readerOf(step)?.kind === 'command');
+}
+
+/** Whether a request reads in one step and writes in a later one, as a saga may too. */
+export function checksFirst({ steps }: Execution): boolean {
+	const lastEffect = steps.findLastIndex((step) => step.hasEffect);
+	return steps.some(({ transactions }, index) => index < lastEffect && transactions[0]?.isSnapshot);
 }
 
 /** Whether a query reads one database several times. Several services never promise a common moment. */
@@ -83,6 +109,10 @@ export function raceIn(
 	if (late[0] === undefined) return undefined;
 
 	const peers = peersOf(execution, references);
+	const erasure = pausedReaderOf(execution)
+		? undefined
+		: erasureIn(execution, { late, peers, volatile });
+	if (erasure !== undefined) return { ...erasure, execution, references, isSeen: false };
 	const others = (peers.length > 0 ? peers : references).map(factsOfEffect);
 	const unexplained = volatile.unexplained(factsOfEffect(execution), others);
 	const fields =
@@ -113,6 +143,30 @@ export function raceIn(
 	return { ...common, kind, run, ...(isGuilty ? excuse : { excuse: 'eventual consistency' }) };
 }
 
+/** Finds a late step that has written back an old value, although the rival has changed it, and every peer keeps a change. Not even a compensation may. */
+function erasureIn(
+	{ steps, changes, resumedAt }: Execution,
+	{ late, peers, volatile }: Rivalry,
+): Pick<Difference, 'kind' | 'run' | 'fields'> | undefined {
+	const cellsOf = (some: readonly RowChange[]): readonly string[] =>
+		some
+			.filter(({ before, after }) => before && after)
+			.flatMap((change) => fieldsOf([change]).map((field) => `${field}\n${change.key}`));
+	const cellsBy = (some: readonly Step[]) => cellsOf(some.flatMap((step) => step.changes));
+	const rival = cellsBy(
+		steps.slice(0, resumedAt).filter((one) => one.request !== late[0]?.request),
+	);
+	for (const step of peers.length > 0 ? late : []) {
+		const fields = cellsBy([step])
+			.filter((cell) => rival.includes(cell) && !cellsOf(changes).includes(cell))
+			.filter((cell) => peers.every((peer) => cellsOf(peer.changes).includes(cell)))
+			.map((cell) => cell.split('\n', 1)[0] as string)
+			.filter((field) => !volatile.has(field));
+		if (fields.length > 0) return { kind: 'late step', run: step.run, fields };
+	}
+	return undefined;
+}
+
 /** The values in the rows that the paused request had changed, and its rival has not. A late step may record them, such as its seat. */
 function valuesTakenIn(
 	{ steps, resumedAt }: Execution,
@@ -138,11 +192,7 @@ function valuesTakenIn(
  */
 function overwrittenIn(
 	{ steps, changes, hadResponded }: Execution,
-	{
-		late,
-		peers,
-		volatile,
-	}: { late: readonly Step[]; peers: readonly Execution[]; volatile: VolatileFields },
+	{ late, peers, volatile }: Rivalry,
 ): readonly string[] {
 	const rival = steps.filter(({ request }) => request !== late[0]?.request);
 	const possible = peers.filter(
@@ -159,12 +209,19 @@ function overwrittenIn(
 		const isUsual = possible
 			.flatMap((peer) => peer.changes)
 			.some((other) => volatile.areEqual(factsOfRows([change]), factsOfRows([other])));
-		const earlier = fieldsBy(
-			rival.filter((step) => steps.indexOf(step) < steps.indexOf(late[0] as Step)),
-		);
+		const earlier = rival.filter((step) => steps.indexOf(step) < steps.indexOf(late[0] as Step));
+		// The same handler may have written the value that was there already, which no change shows.
+		const isRepeated = (step: Step): boolean =>
+			earlier.some(
+				(one) =>
+					one.run.name === step.run.name &&
+					one.hasEffect &&
+					fieldsOf(one.changes).every((field) => volatile.has(field)),
+			);
+		const contested = fieldsBy([...earlier, ...late.filter(isRepeated)]);
 		return isUsual
 			? []
-			: fieldsBy(late).filter((field) => earlier.includes(field) && !volatile.has(field));
+			: fieldsBy(late).filter((field) => contested.includes(field) && !volatile.has(field));
 	});
 }
 
@@ -228,22 +285,48 @@ export function overtakingIn(
 	return { ...found, kind: 'overtaken', ...excuses[0], ...excuses[1] };
 }
 
-/** Judges a request that has crashed, or whose transactions have run again. */
-export function interruptionIn(
+/** Judges a request whose transactions have run again. */
+export function rerunIn(
 	execution: Execution,
 	alone: Execution,
 	volatile: VolatileFields,
 ): Difference | undefined {
-	const { schedule, steps, resumedAt } = execution;
+	const { steps } = execution;
 	const fields = volatile.unexplained(factsOfEffect(execution), [factsOfEffect(alone)]);
-	const kind = schedule.kind === 'rerun' ? 'rerun' : 'crash';
 	const writer = steps.find((step) => fieldsOf(step.changes).some((one) => fields.includes(one)));
-	const run = (kind === 'crash' ? steps[resumedAt - 1] : (writer ?? steps.at(0)))?.run;
-	// The retry of an `idempotent` command may say that nothing was left to do.
-	const isSeen =
-		kind === 'crash'
-			? hasLostRequest(execution, alone)
-			: !haveSameResults(execution, alone, volatile);
+	const { run } = writer ?? steps[0] ?? {};
+	const isSeen = !haveSameResults(execution, alone, volatile);
 	if ((fields.length === 0 && !isSeen) || run === undefined) return undefined;
-	return { kind, execution, references: [alone], run, fields, isSeen };
+	return { kind: 'rerun', execution, references: [alone], run, fields, isSeen };
+}
+
+/** Judges a request that has crashed. The retry of an `idempotent` command may have another result, such as that nothing was left to do. */
+export function crashIn(
+	execution: Execution,
+	alone: Execution,
+	volatile: VolatileFields,
+): Difference | undefined {
+	const { steps, resumedAt, runs } = execution;
+	const fields = volatile.unexplained(factsOfEffect(execution), [factsOfEffect(alone)]);
+	const common = { execution, references: [alone], fields };
+	const repeated = repeatedRequestIn(execution, alone);
+	if (repeated !== undefined)
+		return { ...common, kind: 'new key', run: repeated.run, action: repeated, isSeen: true };
+	const isSeen = hasLostRequest(execution, alone);
+	const run = steps[resumedAt - 1]?.run;
+	if ((fields.length === 0 && !isSeen) || run === undefined) return undefined;
+
+	const nameOf = (action: Action): string => kindOf({ action });
+	const done = new Set(runs.flatMap(({ actions }) => actions.filter(({ end }) => end).map(nameOf)));
+	const waiting = callersOf(run).flatMap(({ name, isSaga }) => (isSaga ? [] : name));
+	const action = alone.runs
+		.flatMap(({ name, actions }) => (waiting.includes(name) ? actions : []))
+		.find((one) => ['call', 'fetch'].includes(one.kind) && !done.has(nameOf(one)));
+	const isCutShort = action !== undefined && !outermostOf(run).isSaga;
+	return {
+		...common,
+		run,
+		isSeen,
+		...(isCutShort ? { kind: 'cut short', action } : { kind: 'crash' }),
+	};
 }

@@ -25,7 +25,7 @@ export function checkedTargetOf(
 		: 'the workload has no such operation';
 	if (target !== undefined && problem === undefined) return target;
 	throw new TypeError(
-		`A saved call of '${operation}' no longer fits the app (${problem}), so nothing was replayed. Correct its \`calls\`, or delete the regression.`,
+		`A saved call of '${operation}' no longer fits the app (${problem}), so nothing was replayed. Correct that call, or delete the regression.`,
 	);
 }
 

@@ -3,21 +3,19 @@ import { textOf } from '../recording/recording.ts';
 import { callersOf, type HandlerRun, hasEffect } from '../recording/records.ts';
 import { isCall, type ReferenceCall, type ReferenceRequest } from './counterexample.ts';
 import type { Difference } from './difference.ts';
+import { crashIn, overtakingIn, rerunIn } from './disturbances.ts';
 import { type Facts, factsOfEffect, factsOfReply, type VolatileFields } from './facts.ts';
 import { leftoversIn } from './leftovers.ts';
 import { factsOfResults, hasKey, looksAlike, observedRaceIn } from './observers.ts';
 import type { Execution, ReferenceRun, Reply, Schedule, State } from './reference-run.ts';
 import {
 	areAlike,
-	crashIn,
 	errorIn,
 	haveSameStatuses,
-	overtakingIn,
 	pausedReaderOf,
 	peersOf,
 	raceIn,
 	readsTwice,
-	rerunIn,
 } from './verdicts.ts';
 
 /** The parts that all comparisons of one run share. */

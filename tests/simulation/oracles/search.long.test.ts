@@ -80,3 +80,20 @@ test('a call after the commit is the line of its finding, and a comment there di
 	const comment = '// flotilla-ignore partial-effect: a seat is a gift';
 	assert.equal(await verdictOf(withCalls(comment), ['earn']), 'passes');
 });
+
+test('a saga that frees a row by an ordinary step may make its rival fail', async () => {
+	const principal = { subject: 'ada', issuer: 'test', scopes: ['user'] };
+	const request = (id: number, isPaid: boolean) => ({
+		id,
+		operation: 'berths.request',
+		input: { berthId: 'b-3', isPaid },
+		principal,
+		idempotencyKey: `key-${id}`,
+	});
+	const probes = [{ id: 3, operation: 'berths.list', principal, idempotencyKey: 'key-3' }];
+	const oracles = { setup: [], requests: [request(1, false), request(2, true)], probes };
+	const berths = import.meta.resolve('../checks/berths/app.ts');
+	const report = await simulate(berths, { seed: 1, oracles }, (world) => world.runWorkload());
+	assert.deepEqual(report.failures, []);
+	assert.ok(Number(report.oracles?.schedules) > 4);
+});

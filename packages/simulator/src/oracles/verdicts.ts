@@ -129,7 +129,7 @@ export function raceIn(
 	return { ...common, kind, run, ...(isGuilty ? excuse : { excuse: 'eventual consistency' }) };
 }
 
-/** Finds a late step that has written back an old value, although the rival has changed it, and every peer keeps a change. Not even a compensation may. */
+/** Finds a late step that has undone an earlier one together with the rival's change, which every peer keeps. Not even a compensation may. */
 function erasureIn(
 	{ steps, changes, resumedAt }: Execution,
 	{ late, peers, volatile }: Rivalry,
@@ -139,12 +139,13 @@ function erasureIn(
 			.filter(({ before, after }) => before && after)
 			.flatMap((change) => fieldsOf([change]).map((field) => `${field}\n${change.key}`));
 	const cellsBy = (some: readonly Step[]) => cellsOf(some.flatMap((step) => step.changes));
-	const rival = cellsBy(
-		steps.slice(0, resumedAt).filter((one) => one.request !== late[0]?.request),
+	const { own = [], rival = [] } = Object.groupBy(steps.slice(0, resumedAt), ({ request }) =>
+		request === late[0]?.request ? 'own' : 'rival',
 	);
+	const contested = new Set(cellsBy(own)).intersection(new Set(cellsBy(rival)));
 	for (const step of peers.length > 0 ? late : []) {
 		const fields = cellsBy([step])
-			.filter((cell) => rival.includes(cell) && !cellsOf(changes).includes(cell))
+			.filter((cell) => contested.has(cell) && !cellsOf(changes).includes(cell))
 			.filter((cell) => peers.every((peer) => cellsOf(peer.changes).includes(cell)))
 			.map((cell) => cell.split('\n', 1)[0] as string)
 			.filter((field) => !volatile.has(field));
@@ -233,11 +234,16 @@ export function excuseFor(
 	return mayBeArbitrated(execution, references) ? { excuse: 'external server' } : {};
 }
 
-/** Whether a change deletes the row of an earlier insert, or takes back an earlier amount. */
+/** Whether a change deletes the row of an earlier insert, or takes back an earlier value or amount. */
 function undoes(later: RowChange, earlier: RowChange): boolean {
 	if (later.table !== earlier.table || later.key !== earlier.key) return false;
 	if (later.after === undefined) return earlier.before === undefined;
 	const growthOf = ({ before, after }: RowChange, column: string): number =>
 		Number(after?.[column]) - Number(before?.[column]);
-	return columnsOf(later).some((column) => growthOf(later, column) === -growthOf(earlier, column));
+	const isInverse = (column: string): boolean =>
+		later.before?.[column] === earlier.after?.[column] &&
+		later.after?.[column] === earlier.before?.[column];
+	return columnsOf(later).some(
+		(column) => isInverse(column) || growthOf(later, column) === -growthOf(earlier, column),
+	);
 }

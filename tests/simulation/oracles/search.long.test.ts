@@ -90,7 +90,7 @@ test('a saga that frees a row by an ordinary step may make its rival fail', asyn
 		principal,
 		idempotencyKey: `key-${id}`,
 	});
-	const probes = [{ id: 3, operation: 'berths.list', principal, idempotencyKey: 'key-3' }];
+	const probes = [{ ...request(3, true), operation: 'berths.book' }];
 	const oracles = { setup: [], requests: [request(1, false), request(2, true)], probes };
 	const berths = import.meta.resolve('../checks/berths/app.ts');
 	const report = await simulate(berths, { seed: 1, oracles }, (world) => world.runWorkload());

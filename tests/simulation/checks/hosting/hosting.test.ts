@@ -1,4 +1,4 @@
-// Bugs that a blind trial had missed, and correct code that had got a warning.
+// Model-written bugs, and correct code that must get no warning.
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { simulate, type World } from '@flotilla/simulator';

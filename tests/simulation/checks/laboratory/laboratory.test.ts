@@ -1,4 +1,4 @@
-// Bugs that a blind trial had missed, each beside correct code that looks alike.
+// Model-written bugs, each beside correct code that looks alike.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type SimulateOptions, simulate, type World } from '@flotilla/simulator';

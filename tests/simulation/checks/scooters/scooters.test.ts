@@ -1,5 +1,5 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: these strings are source code
-// Bugs that a blind trial had missed, each beside the correct code that it resembles.
+// Model-written bugs, each beside the correct code that it resembles.
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { simulate, type World } from '@flotilla/simulator';

@@ -1,4 +1,4 @@
-// Bugs and commands that a blind trial with query libraries, generated ids and enums had missed.
+// Model-written bugs and commands that are hard to reach, with query libraries, generated ids and enums.
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { type Report, type SimulateOptions, simulate } from '@flotilla/simulator';

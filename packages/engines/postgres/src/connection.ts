@@ -109,6 +109,7 @@ export class PostgresConnection implements ServerConnection {
 	#mayLeaveState: ((statement: SqlStatement) => boolean) | undefined;
 	/** Whether a statement of the open transaction may have left state in the session. */
 	#needsReset = false;
+	#reset: readonly PostgresStatement[] | undefined;
 
 	/**
 	 * Opens a connection. Rejects with `FLOTILLA_DATABASE_UNAVAILABLE`; its cause is the error of the
@@ -261,11 +262,19 @@ export class PostgresConnection implements ServerConnection {
 	#followedByReset<T>(request: Promise<T>): Promise<T> {
 		if (!this.#needsReset || this.#isInTransaction) return request;
 		this.#needsReset = false;
-		const own = this.isPooled ? [] : [applying(this.#settings, false)];
-		const texts = [BEGIN_ON_STANDBY, ...SESSION_RESET, ...own];
-		const steps = texts.map((text) => new Step(unprepared(text), 'inner'));
-		this.#send([...steps, this.#control('commit', 'end')]).catch(() => this.close());
+		this.#reset ??= this.#resetStatements();
+		const close = () => this.close();
+		// After a failure, COMMIT leaves with the next transaction. So the first request must not wait for it.
+		this.#send(this.#reset.map((statement) => new Step(statement, 'inner'))).catch(close);
+		this.#send([this.#control('commit', 'end')]).catch(close);
 		return request;
+	}
+
+	#resetStatements(): readonly PostgresStatement[] {
+		const { texts } = this.#options;
+		const reset = [BEGIN_ON_STANDBY, ...SESSION_RESET].map((text) => texts.control(text));
+		if (this.isPooled) return reset;
+		return [...reset, texts.control(applying(this.#settings, false), 'settings')];
 	}
 
 	takeTurn(start: TransactionStart): Promise<void> {

@@ -37,6 +37,18 @@ test('near the server a transaction waits for the running group, unless that is 
 	assert.equal(policy.mayStart({ waiting: 99, running: 8, stalled: 8 }, 0), false);
 });
 
+test('transactions with their own commits share a connection only while that delays them little', () => {
+	const policy = new GroupPolicy(8);
+	const lengthAt = (paceMs: number): number => {
+		let groups = 1;
+		while (policy.mayFollow({ groups, paceMs, owedMs: groups * paceMs, ageMs: 0 })) groups++;
+		return groups;
+	};
+	assert.deepEqual([0, 0.5, 2, 2.5, Infinity].map(lengthAt), [60, 8, 2, 1, 1]);
+	const starts = (waiting: number) => policy.mayStart({ ...crowd, waiting, paceMs: 0.5 }, 0);
+	assert.deepEqual([7, 8].map(starts), [false, true]);
+});
+
 test('after repeated conflicts groups take turns for a while, but do not wait twice for a paused process', () => {
 	const policy = new GroupPolicy(8);
 	policy.lost(1, 0);

@@ -10,6 +10,8 @@ export const groupLimits = {
 	lockMs: 100,
 	/** The time that a group may spend on round trips for its members, which wait for their reads one after another. */
 	roundTripsMs: 6,
+	/** The time that a transaction with its own commit may expect to wait for others, instead of taking another connection. */
+	seriesMs: 4,
 	/** Near the server, another group starts beside the running ones when this many transactions wait. */
 	waitingPerGroup: 16,
 	/** A group without a response for this long no longer keeps others from starting. */
@@ -30,6 +32,22 @@ export interface GroupLoad {
 	readonly running: number;
 	/** How many of the running groups are stalled. */
 	readonly stalled: number;
+	/** How long a transaction with its own commit takes on the slowest of the others; absent or 0 if they have none. */
+	readonly paceMs?: number;
+}
+
+/** The progress of the groups that follow each other on one connection. */
+export interface SeriesProgress {
+	readonly groups: number;
+	/** The expected duration of the last one, and that of all which have not ended. */
+	readonly paceMs: number;
+	readonly owedMs: number;
+	readonly ageMs: number;
+}
+
+/** Adds a measurement to a minimum that rises slowly. A busy process measures longer times, and needs to share all the more. */
+export function shortestRecent(beforeMs: number, ms: number): number {
+	return Math.min(beforeMs * 1.001 + 0.000_1, ms);
 }
 
 /** The progress of one group. */
@@ -42,11 +60,11 @@ export interface GroupProgress {
 
 /**
  * Decides when a group starts, and how large it gets. Near the server, one large group at a time is cheapest. Far from it,
- * many small ones are faster. On a hot row and after a deadlock, groups take turns. Pure.
+ * many small ones are faster. Transactions with their own commits follow each other on one connection while they are quick.
+ * On a hot row and after a deadlock, groups take turns. Pure.
  */
 export class GroupPolicy {
 	readonly #groupsMax: number;
-	/** The shortest recent round trip. A busy process measures longer ones, and needs large groups all the more. */
 	#roundTripMs = Infinity;
 	#turnsUntilMs = -Infinity;
 	#noLockUntilMs = -Infinity;
@@ -64,7 +82,7 @@ export class GroupPolicy {
 
 	/** Notes how long a response took. */
 	measured(ms: number): void {
-		this.#roundTripMs = Math.min(this.#roundTripMs * 1.001 + 0.000_1, ms);
+		this.#roundTripMs = shortestRecent(this.#roundTripMs, ms);
 	}
 
 	/** Notes a transaction that runs again after conflicts. */
@@ -112,12 +130,17 @@ export class GroupPolicy {
 	}
 
 	mayStart(load: GroupLoad, nowMs: number): boolean {
-		const { waiting, running, stalled } = load;
+		const { waiting, running, stalled, paceMs = 0 } = load;
 		if (waiting === 0 || !this.#hasRoom(load, nowMs)) return false;
-		const { waitingPerGroup, roundTripsMs } = groupLimits;
-		return (
-			running === stalled || waiting >= Math.min(waitingPerGroup, roundTripsMs / this.roundTripMs)
-		);
+		const { waitingPerGroup, roundTripsMs, seriesMs } = groupLimits;
+		const enough = Math.min(waitingPerGroup, roundTripsMs / this.roundTripMs, seriesMs / paceMs);
+		return running === stalled || waiting >= enough;
+	}
+
+	/** Whether another group begins directly behind a COMMIT. A series ends, because others may wait for its connection. */
+	mayFollow({ groups, paceMs, owedMs, ageMs }: SeriesProgress): boolean {
+		const { members, delayMs, seriesMs } = groupLimits;
+		return groups < members && ageMs < delayMs && owedMs + paceMs <= seriesMs;
 	}
 
 	/** Whether a group takes another member, rather than leave it to the next group. */

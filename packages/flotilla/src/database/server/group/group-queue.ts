@@ -1,29 +1,18 @@
 import type { Clock, Timer } from '../../../host/clock.ts';
-import type { Isolation } from '../../../host/database.ts';
 import { InFlight } from '../../../host/in-flight.ts';
 import type { RunOutcome } from '../../session/session-run.ts';
-import { type ConnectionPool, overloaded } from '../connection-pool.ts';
+import { overloaded } from '../connection-pool.ts';
 import type { Contention } from '../contention.ts';
-import type { ServerConnection, TransactionStart } from '../server-connection.ts';
+import type { ServerConnection } from '../server-connection.ts';
 import { GroupConnection } from './group-connection.ts';
 import { type GroupLoad, groupLimits } from './group-policy.ts';
 import { failed, type Verdict } from './group-verdicts.ts';
-import {
-	type GroupMode,
-	type Member,
-	TransactionGroup,
-	type TransactionGroupParts,
-} from './transaction-group.ts';
+import { type AloneParts, type Attempt, runAlone, takeTurn } from './run-alone.ts';
+import { type GroupMode, type Member, TransactionGroup } from './transaction-group.ts';
 
-export interface GroupQueueParts extends TransactionGroupParts {
+export interface GroupQueueParts extends AloneParts {
 	/** The name for error messages. */
 	readonly database: string;
-	readonly isolation: Isolation;
-	readonly pool: ConnectionPool;
-	/** The pool for transactions that run alone, if a slow one must not occupy `pool`. */
-	readonly overflow?: ConnectionPool;
-	/** Whether a transaction that runs alone may use a second connection of the pool, to take its turn. */
-	readonly hasSpareConnection?: boolean;
 	/** Absent if its transactions do not conflict. */
 	readonly contention?: Contention;
 	/** Whether the service or its schema forbids all groups. Never rejects. */
@@ -34,28 +23,36 @@ export interface GroupQueueParts extends TransactionGroupParts {
 }
 
 /** One attempt at a transaction. */
-export interface TransactionRequest extends Pick<Member, 'work' | 'isTrial'> {
-	/** The number of conflicts that it has lost. */
-	readonly losses: number;
-	/** The id under which it is prepared instead of committed. */
-	readonly preparedAs?: string | undefined;
-}
+export type TransactionRequest = Pick<Member, 'work' | 'isTrial'> & Attempt;
 
 interface Waiting extends Member {
 	/** Its number in the order of arrival. */
 	readonly arrival: number;
+	/** Whether it must be the first member of its group. */
+	readonly isFirst: boolean;
 	resolve(verdict: Verdict): void;
 }
 
-/** A group from the decision to start it until it has ended. */
-interface Slot {
-	responses: number;
-	isStalled: boolean;
+/** A group and those that follow it on its connection, from the decision to start it until all have ended. */
+class Slot {
+	readonly startMs: number;
+	/** Whether the service and its schema allow several members. Nobody asks for a single transaction. */
+	sharing: 'allowed' | 'forbidden' | 'unknown' = 'unknown';
+	/** See `SeriesProgress`. */
+	groups = 0;
+	paceMs = 0;
+	owedMs = 0;
+	responses = 0;
+	isStalled = false;
 	/** Whether it has the turn. Its timeouts then bound the wait for it. */
-	hasTurn: boolean;
+	hasTurn = false;
+
+	constructor(startMs: number) {
+		this.startMs = startMs;
+	}
 }
 
-const alone: GroupMode = { isShared: false, needsProofs: false };
+type Later = (callback: () => void) => void;
 
 /** Forms groups from the transactions that wait, and runs a transaction again if its group asks for that. */
 export class GroupQueue {
@@ -63,8 +60,8 @@ export class GroupQueue {
 	readonly #waiting: Waiting[] = [];
 	readonly #slots = new InFlight<Slot>();
 	#arrivals = 0;
-	/** Whether a group has yet to take its first member. */
-	#isStarting = false;
+	/** The slot that has yet to take its first members. */
+	#starting: Slot | undefined;
 	#stallTimer: Timer | undefined;
 
 	constructor(parts: GroupQueueParts) {
@@ -80,95 +77,57 @@ export class GroupQueue {
 			policy.lost(losses, clock.monotonicMs());
 		const arrival = ++this.#arrivals;
 		let member: Member = { work, isTrial: request.isTrial, isCautious: false };
+		let isFirst = false;
 		let isAlone = preparedAs !== undefined || losses > groupLimits.lossesInGroups;
 		for (let reruns = 0; !isAlone; reruns++) {
-			const verdict = await this.#inGroup(member, arrival, reruns > 0);
+			const verdict = await this.#inGroup(member, { arrival, isFirst, isRerun: reruns > 0 });
 			if (typeof verdict !== 'string') return verdict;
+			isFirst ||= verdict === 'first';
 			isAlone =
-				verdict === 'alone' || verdict === 'reconnect' || reruns >= groupLimits.rerunsInGroups;
+				verdict === 'alone' ||
+				verdict === 'reconnect' ||
+				reruns >= groupLimits.rerunsInGroups ||
+				(isFirst && losses >= groupLimits.lossesBeforeTurns);
 			member = { work, isTrial: false, isCautious: member.isCautious || verdict === 'cautious' };
 		}
-		const attempt = () => this.#alone(member, request);
+		const attempt = () => runAlone(this.#parts, member, request);
 		return contention?.run(losses, attempt) ?? attempt();
 	}
 
 	#inGroup(
 		{ work, isTrial, isCautious }: Member,
-		arrival: number,
-		isRerun: boolean,
+		{ arrival, isFirst, isRerun }: Pick<Waiting, 'arrival' | 'isFirst'> & { isRerun: boolean },
 	): Promise<Verdict> {
 		const { promise, resolve } = Promise.withResolvers<Verdict>();
-		const waiting = { work, isTrial, isCautious, arrival, resolve };
+		const waiting = { work, isTrial, isCautious, arrival, isFirst, resolve };
 		if (isRerun) this.#waiting.unshift(waiting);
 		else this.#waiting.push(waiting);
 		this.#plan();
 		return promise;
 	}
 
-	async #alone(
-		first: Member,
-		{ losses, preparedAs }: TransactionRequest,
-	): Promise<RunOutcome<unknown>> {
-		const { isolation, policy, clock } = this.#parts;
-		const pool = this.#parts.overflow ?? this.#parts.pool;
-		const start = { readOnly: false, isolation, losses };
-		// A prepared transaction holds its locks beyond its turn.
-		const hasLost = losses >= groupLimits.lossesBeforeTurns && preparedAs === undefined;
-		for (let member = first, mayReconnect = true; ;) {
-			const run = () =>
-				pool.use(async (server) => {
-					const connection = new GroupConnection(server, start, ignore);
-					const group = new TransactionGroup(connection, alone, this.#parts);
-					await group.add(member);
-					const [only] = await group.end(preparedAs);
-					return [only as Verdict, connection.failure?.error] as const;
-				});
-			const takesTurn =
-				hasLost && this.#parts.hasSpareConnection === true && policy.takesTurn(clock.monotonicMs());
-			const [verdict, error] = await (takesTurn ? this.#inTurn(pool, start, run) : run());
-			if (typeof verdict !== 'string') return verdict;
-			if (verdict === 'reconnect' && !mayReconnect) return failed(error);
-			mayReconnect &&= verdict !== 'reconnect';
-			member = {
-				...member,
-				isTrial: false,
-				isCautious: member.isCautious || verdict === 'cautious',
-			};
-		}
-	}
-
-	/**
-	 * Holds the turn on another connection. A transaction that waited for it itself would begin before those whose commits it
-	 * then sees, so its `now()` could lie before theirs. Only one has the turn, so only one needs the spare connection.
-	 */
-	async #inTurn<T>(
-		pool: ConnectionPool,
-		start: TransactionStart,
-		work: () => Promise<T>,
-	): Promise<T> {
-		const inTurn = await pool.use(async (server) => {
-			const holder = new GroupConnection(server, start, ignore);
-			if (!(await this.#takeTurn(holder))) return undefined;
-			return { result: await work().finally(() => holder.rollBack()) };
-		});
-		return inTurn === undefined ? work() : inTurn.result;
-	}
-
-	#plan(): void {
-		if (this.#isStarting || this.#waiting.length === 0) return;
+	/** @param when By default the next turn, so that the transactions which arrive in this one share the group. */
+	#plan(when: Later = this.#nextTurn): void {
+		if (this.#starting !== undefined || this.#waiting.length === 0) return;
 		const { policy, clock } = this.#parts;
-		if (policy.mayStart(this.#load, clock.monotonicMs())) {
-			this.#isStarting = true;
-			// The transactions that arrive in the same turn share the group.
-			clock.defer(() => void this.#runSlot());
-		} else if (!policy.isFull(this.#load)) this.#watchForStalls();
+		const [load, nowMs] = [this.#load, clock.monotonicMs()];
+		if (policy.mayStart(load, nowMs)) {
+			const slot = new Slot(nowMs);
+			this.#starting = slot;
+			when(() => void this.#runSlot(slot));
+		} else if (!policy.isFull(load)) this.#watchForStalls();
 	}
+
+	readonly #nextTurn: Later = (callback) => this.#parts.clock.defer(callback);
 
 	get #load(): GroupLoad {
 		let stalled = 0;
-		for (const { isStalled, hasTurn } of this.#slots.values())
-			stalled += Number(isStalled && !hasTurn);
-		return { waiting: this.#waiting.length, running: this.#slots.size, stalled };
+		let paceMs = 0;
+		for (const slot of this.#slots.values()) {
+			if ((slot.isStalled && !slot.hasTurn) || slot.paceMs > groupLimits.seriesMs) stalled++;
+			else paceMs = Math.max(paceMs, slot.paceMs);
+		}
+		return { waiting: this.#waiting.length, running: this.#slots.size, stalled, paceMs };
 	}
 
 	#watchForStalls(): void {
@@ -184,60 +143,98 @@ export class GroupQueue {
 		this.#stallTimer = clock.setTimer(groupLimits.stalledMs, () => clock.defer(check));
 	}
 
-	async #runSlot(): Promise<void> {
+	async #runSlot(slot: Slot): Promise<void> {
 		const { pool, contention, forbidsGroups } = this.#parts;
-		const slot: Slot = { responses: 0, isStalled: false, hasTurn: false };
-		this.#slots.add(slot);
 		const count = this.#waiting.length;
-		let hasStarted = false;
-		const run = (server: ServerConnection): Promise<void> => {
-			hasStarted = true;
-			return this.#runGroup(server, slot, count > 1);
-		};
+		const run = (server: ServerConnection): Promise<void> => this.#runGroup(server, slot);
+		this.#slots.add(slot);
 		try {
-			if (count > 1 && (await forbidsGroups())) this.#dismiss(count, 'alone');
-			else await (contention?.together(() => pool.use(run)) ?? pool.use(run));
+			if (count > 1) slot.sharing = (await forbidsGroups()) ? 'forbidden' : 'allowed';
+			if (count > 0) await (contention?.together(() => pool.use(run)) ?? pool.use(run));
 		} catch (error) {
 			// While other groups have connections, the remaining transactions can wait for those.
 			this.#dismiss(this.#slots.size > 1 ? 1 : count, failed(error));
 		}
-		if (!hasStarted) this.#isStarting = false;
 		this.#slots.delete(slot);
-		this.#plan();
+		this.#endStart(slot);
 	}
 
 	#dismiss(count: number, verdict: Verdict): void {
 		for (const { resolve } of this.#waiting.splice(0, count)) resolve(verdict);
 	}
 
-	/** @param mayShare Whether the schema is known to allow groups. */
-	async #runGroup(server: ServerConnection, slot: Slot, mayShare: boolean): Promise<void> {
+	/**
+	 * Runs a group. If its only member needs its own commit, the next group begins in the packet of that COMMIT, and so on. Such a
+	 * series shares round trips and one process of the server, and its transactions cannot conflict with each other.
+	 */
+	async #runGroup(server: ServerConnection, slot: Slot): Promise<void> {
 		const { isolation, policy, clock, contention, overflow } = this.#parts;
-		const takesTurn = contention !== undefined && policy.takesTurn(clock.monotonicMs());
-		const isShared = takesTurn || overflow !== undefined || (mayShare && this.#waiting.length > 1);
+		const follows = slot.groups++ > 0;
+		const takesTurn = this.#needsTurn;
+		const hasNeighbors = follows || (slot.sharing !== 'unknown' && this.#waiting.length > 1);
+		const isShared = takesTurn || hasNeighbors || overflow !== undefined;
 		const statementTimeoutMs = isShared ? groupLimits.delayMs : undefined;
 		const mayDeadlock = isShared && !takesTurn && contention !== undefined;
 		const lockTimeoutMs = mayDeadlock ? policy.lockTimeoutMs(clock.monotonicMs()) : undefined;
 		const start = { readOnly: false, isolation, losses: 0, statementTimeoutMs, lockTimeoutMs };
 		const connection = new GroupConnection(server, start, () => void slot.responses++);
-		if (takesTurn) slot.hasTurn = await this.#takeTurn(connection);
+		if (takesTurn) slot.hasTurn = await takeTurn(this.#parts, connection);
+		if (follows) slot.isStalled = false;
 		// By the next turn this group has taken all that it can without waiting. It takes its first member at once.
-		if (this.#waiting.length > 1) clock.defer(this.#endStart);
-		else this.#isStarting = false;
-		const mayGrow = isShared && mayShare;
-		const mode = { isShared, needsProofs: mayGrow || takesTurn };
+		else if (this.#waiting.length > 1) clock.defer(() => this.#endStart(slot));
+		else this.#starting = undefined;
+		let paceMs = 0;
+		const mode: GroupMode = {
+			isShared,
+			needsProofs: hasNeighbors || takesTurn || (isShared && slot.sharing === 'allowed'),
+			hasWaited: slot.hasTurn,
+			follows,
+			isSingle: slot.sharing === 'forbidden',
+			onSealed: (durationMs) => {
+				paceMs = durationMs;
+				this.#sealed(server, slot, durationMs);
+			},
+		};
 		const group = new TransactionGroup(connection, mode, this.#parts);
-		const members = await this.#fill(group, mayGrow);
-		const verdicts = await group.end();
+		const members = await this.#fill(group, isShared && slot.sharing === 'allowed');
+		let next: Promise<void> | undefined;
+		const onSent = (): void => {
+			if (hasNeighbors && group.isSealed && this.#mayFollow(server, slot))
+				next = this.#runGroup(server, slot);
+		};
+		const verdicts = await group.end({ onSent });
+		slot.owedMs -= paceMs;
 		if (connection.wasBlocked) policy.blocked(clock.monotonicMs());
 		if (slot.hasTurn && connection.hasTimedOut) policy.timedOutInTurn(clock.monotonicMs());
 		for (const [index, { resolve }] of members.entries()) resolve(verdicts[index] as Verdict);
+		if (next !== undefined) await next;
 	}
 
-	readonly #endStart = (): void => {
-		this.#isStarting = false;
-		this.#plan();
-	};
+	/** A transaction that needs its own commit cannot wait for the turn: see `runAlone`. */
+	get #needsTurn(): boolean {
+		const { policy, clock, contention } = this.#parts;
+		if (contention === undefined || this.#waiting[0]?.isFirst) return false;
+		return policy.takesTurn(clock.monotonicMs());
+	}
+
+	#mayFollow(server: ServerConnection, { groups, paceMs, owedMs, startMs }: Slot): boolean {
+		if (this.#waiting.length === 0 || this.#needsTurn || server.isLost) return false;
+		const { policy, clock } = this.#parts;
+		return policy.mayFollow({ groups, paceMs, owedMs, ageMs: clock.monotonicMs() - startMs });
+	}
+
+	/** The next slot need not wait for a turn, in which a busy process would start only this one transaction. */
+	#sealed(server: ServerConnection, slot: Slot, durationMs: number): void {
+		slot.paceMs = durationMs;
+		slot.owedMs += durationMs;
+		if (this.#mayFollow(server, slot)) this.#plan();
+		else this.#endStart(slot, soon);
+	}
+
+	#endStart(slot: Slot, when?: Later): void {
+		if (this.#starting === slot) this.#starting = undefined;
+		this.#plan(when);
+	}
 
 	/**
 	 * Members stay in the queue until they start, so that another group can take them if this one is slow. A transaction that
@@ -250,23 +247,20 @@ export class GroupQueue {
 		do {
 			const [member] = this.#waiting;
 			if (member === undefined || member.arrival > lastArrival) break;
+			if (member.isFirst && members.length > 0) break;
 			this.#waiting.shift();
 			members.push(member);
 			await group.add(member);
 		} while (
 			mayGrow &&
 			!group.hasFailed &&
+			!group.isSealed &&
 			policy.mayGrow(group.progress, this.#load, clock.monotonicMs())
 		);
 		return members;
 	}
-
-	async #takeTurn(connection: GroupConnection): Promise<boolean> {
-		const { policy, clock } = this.#parts;
-		const hasTurn = await connection.takeTurn();
-		if (!hasTurn) policy.missedTurn(clock.monotonicMs());
-		return hasTurn;
-	}
 }
 
-function ignore(): void {}
+function soon(callback: () => void): void {
+	void Promise.resolve().then(callback);
+}

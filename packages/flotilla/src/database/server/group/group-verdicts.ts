@@ -8,7 +8,9 @@ export type Rerun =
 	| 'again'
 	/** Waiting for each of its statements, so that it sees their results and errors. */
 	| 'cautious'
-	/** In its own server transaction, with the full timeout. */
+	/** As the first member of a group, which may then end with it. */
+	| 'first'
+	/** On its own connection, with the full timeout. */
 	| 'alone'
 	/** On another connection: the server had closed this one while it was idle. */
 	| 'reconnect';
@@ -31,6 +33,8 @@ export interface FailedGroup {
 	readonly members: number;
 	/** Whether it had the short timeout. */
 	readonly isShared: boolean;
+	/** Whether it was sent behind another group, which may have cost it the connection. */
+	readonly follows: boolean;
 	readonly connection: 'open' | 'lost' | 'lost while idle';
 }
 
@@ -53,6 +57,7 @@ export function verdictAfterFailure(group: FailedGroup, member: MemberResult): V
 		return member.isUndone ? 'again' : failed(error);
 	if (isConflict(error)) return failed(error);
 	if (group.connection === 'lost while idle') return 'reconnect';
+	if (group.connection === 'lost' && (group.members > 1 || group.follows)) return 'alone';
 	if (group.members === 1) {
 		const verdict = verdictAfterOwnFailure(group.failure, {
 			...group,
@@ -60,7 +65,6 @@ export function verdictAfterFailure(group: FailedGroup, member: MemberResult): V
 		});
 		return verdict ?? (outcome.type === 'threw' ? { rejection: error, ...outcome } : failed(error));
 	}
-	if (group.connection === 'lost') return 'alone';
 	const culprit = group.failure.member;
 	if (culprit !== undefined && culprit !== member.index) return 'again';
 	return isRejection(error) && (culprit !== undefined || group.failure.wasAssumed)

@@ -28,7 +28,7 @@ import {
 	verdictAfterFailure,
 	verdictAfterOwnFailure,
 } from './group-verdicts.ts';
-import type { WriteHistory } from './write-history.ts';
+import type { Detour, WriteHistory } from './write-history.ts';
 
 const oneChange: SqlResult = { rows: [], changes: 1 };
 const ofBatch: Origin = { member: undefined, wasAssumed: true };
@@ -46,8 +46,22 @@ export interface Member {
 export interface GroupMode {
 	/** Whether its statements have the short timeout, because others wait for them. */
 	readonly isShared: boolean;
-	/** Whether its transaction may begin before a member does: it may have several, or waits for its turn. */
+	/** Whether it may have several members, shares its connection, or waits for its turn. An obstacle then interrupts a member. */
 	readonly needsProofs: boolean;
+	/** Whether its transaction has begun before its first member, to wait for its turn. */
+	readonly hasWaited?: boolean;
+	/** Whether it was sent behind another group. */
+	readonly follows?: boolean;
+	/** Whether every member needs its own commit. */
+	readonly isSingle?: boolean;
+	/** Called when its first member turns out to be the only one, with the time that such a transaction takes. */
+	readonly onSealed?: (durationMs: number) => void;
+}
+
+export interface EndOptions {
+	readonly preparedAs?: string | undefined;
+	/** Called directly after COMMIT was sent, if it is. The group sends nothing more, so another may use its connection. */
+	readonly onSent?: () => void;
 }
 
 export interface TransactionGroupParts {
@@ -85,15 +99,15 @@ interface MemberRun {
  * Invariants:
  * - No member has a verdict before the COMMIT has returned, not even one that threw: it may have read a neighbor's changes.
  * - A function starts only after the one before has issued its last statement, so their order is a serial order.
- * - A shared group runs only statements that are proved not to depend on the transaction, and commits only if the schema
- *   behind those proofs is unchanged.
+ * - A group with several members runs only statements that are proved not to depend on the transaction, and commits only if
+ *   the schema behind those proofs is unchanged. Any other statement of the first member seals the group, so no further one joins.
  * - A member gets only errors that it would have got alone, except when the outcome of the COMMIT is unknown.
  */
 export class TransactionGroup {
 	readonly #parts: TransactionGroupParts;
 	readonly #connection: GroupConnection;
+	readonly #mode: GroupMode;
 	readonly #isShared: boolean;
-	readonly #needsProofs: boolean;
 	readonly #rows: DeferredRows;
 	readonly #startMs: number;
 	readonly #runs: MemberRun[] = [];
@@ -102,22 +116,24 @@ export class TransactionGroup {
 	readonly #proofs = new Set<Proof>();
 	#roundTrips = 0;
 	#hasPredicted = false;
+	/** The first statement of its only member, once it is sealed. */
+	#sealedBy: SqlStatement['strings'] | undefined;
 
-	constructor(
-		connection: GroupConnection,
-		{ isShared, needsProofs }: GroupMode,
-		parts: TransactionGroupParts,
-	) {
+	constructor(connection: GroupConnection, mode: GroupMode, parts: TransactionGroupParts) {
 		this.#parts = parts;
 		this.#connection = connection;
-		this.#isShared = isShared;
-		this.#needsProofs = needsProofs;
+		this.#mode = mode;
+		this.#isShared = mode.isShared;
 		this.#rows = new DeferredRows(parts.dialect);
 		this.#startMs = parts.clock.monotonicMs();
 	}
 
 	get hasFailed(): boolean {
 		return this.#connection.failure !== undefined;
+	}
+
+	get isSealed(): boolean {
+		return this.#sealedBy !== undefined;
 	}
 
 	get progress(): GroupProgress {
@@ -156,13 +172,13 @@ export class TransactionGroup {
 		if (member.isTrial && type !== 'awaited-outside') run.verdict ??= 'again';
 		if (type !== 'returned' || run.verdict !== undefined) return this.#undo(run, early);
 		if (run.undo === 'savepoint') this.#connection.releaseSavepoint();
-		if (run.first !== undefined) history.metNoObstacle(run.first);
+		if (run.first !== undefined && !this.isSealed) history.metNoObstacle(run.first);
 		for (const template of run.awaited) history.succeeded(template);
 	}
 
 	/** Commits the group, or prepares it under an id. Returns a verdict for each member, in order. */
-	async end(preparedAs?: string): Promise<readonly Verdict[]> {
-		const failure = await this.#commit(preparedAs);
+	async end(options: EndOptions): Promise<readonly Verdict[]> {
+		const failure = await this.#commit(options);
 		const outcomes = await Promise.all(this.#outcomes);
 		const group = failure && this.#describe(failure);
 		if (failure !== undefined) this.#reportFailure(failure);
@@ -181,7 +197,7 @@ export class TransactionGroup {
 	}
 
 	/** Returns `undefined` if it has committed. */
-	async #commit(preparedAs: string | undefined): Promise<Failure | undefined> {
+	async #commit({ preparedAs, onSent }: EndOptions): Promise<Failure | undefined> {
 		const { clock, history } = this.#parts;
 		const connection = this.#connection;
 		if (this.#hasPredicted) await connection.settled();
@@ -192,16 +208,23 @@ export class TransactionGroup {
 		const sentAtMs = clock.monotonicMs();
 		this.#guard();
 		this.#write(preparedAs === undefined ? this.#rows.beforeCommit() : this.#rows.beforePrepare());
-		const rejected = await connection.commit(preparedAs);
+		const committed = connection.commit(preparedAs);
+		onSent?.();
+		const rejected = await committed;
 		await connection.settled();
 		// Slow writes must not pile up in one group unnoticed.
 		if (clock.monotonicMs() - sentAtMs > groupLimits.delayMs + this.#parts.policy.roundTripMs) {
 			for (const template of this.#assumed) history.failed(template);
 		}
-		if (rejected === undefined) return undefined;
+		if (rejected === undefined) return this.#measure();
 		const ofCommit = { error: rejected.error, member: undefined, wasAssumed: false };
 		const isUnknown = isFlotillaError(rejected.error, 'FLOTILLA_COMMIT_UNKNOWN');
 		return isUnknown ? ofCommit : (connection.failure ?? ofCommit);
+	}
+
+	#measure(): undefined {
+		if (this.#sealedBy !== undefined && this.#connection.isOpen)
+			this.#parts.history.took(this.#sealedBy, this.progress.ageMs);
 	}
 
 	/** Another process may have changed the schema. The statements hold locks on their tables by now, so it stays as it is found. */
@@ -227,7 +250,8 @@ export class TransactionGroup {
 		const { members, ageMs } = this.progress;
 		const lost =
 			neverBegan && ageMs < databaseLimits.closedConnectionMs ? 'lost while idle' : 'lost';
-		return { failure, members, isShared: this.#isShared, connection: isLost ? lost : 'open' };
+		const { isShared, follows = false } = this.#mode;
+		return { failure, members, isShared, follows, connection: isLost ? lost : 'open' };
 	}
 
 	/** Rolls back the last member, unless the whole group has failed. */
@@ -262,26 +286,43 @@ export class TransactionGroup {
 			this.#rows.add(batch, statement.values);
 			return oneChange;
 		}
-		if (this.#isShared && (this.#isOverdue(run) || !this.#mayShare(run, statement))) {
-			throw interrupt(run, 'alone');
-		}
+		const detour = this.#isShared && this.#isOverdue(run) ? 'alone' : this.#admit(run, statement);
+		if (detour !== undefined) throw interrupt(run, detour);
 		this.#protect(run);
 		if (savepoint !== undefined) return this.#nest(run, statement, savepoint);
 		this.#write(this.#rows.before(statement));
 		return statement.isWrite ? this.#executeWrite(run, statement) : this.#await(run, statement);
 	}
 
-	#mayShare(run: MemberRun, statement: SqlStatement): boolean {
-		if (!this.#needsProofs || statement.savepoint !== undefined) return true;
+	/** Returns the way that a member must take instead, if it may not run the statement here. */
+	#admit(run: MemberRun, statement: SqlStatement): Detour | undefined {
+		if (statement.savepoint !== undefined) return undefined;
+		const { needsProofs, hasWaited, isSingle, onSealed } = this.#mode;
+		const detour = this.#detourOf(run, statement);
+		if (detour === undefined && (!isSingle || hasWaited)) return undefined;
+		if (needsProofs && (detour === 'alone' || run.index > 0 || hasWaited)) return detour;
+		if (this.isSealed) return undefined;
+		this.#sealedBy = run.first ?? statement.strings;
+		onSealed?.(this.#parts.history.durationMsOf(this.#sealedBy));
+		return undefined;
+	}
+
+	#detourOf(run: MemberRun, statement: SqlStatement): Detour | undefined {
 		const { sharing, history } = this.#parts;
+		const { needsProofs } = this.#mode;
 		const proof = sharing.proofOf(statement);
-		if (proof === 'obstacle' && run.first !== undefined) history.metObstacle(run.first);
-		if (typeof proof === 'string') return false;
-		if (proof.objects.length === 0) return true;
+		if (proof === 'unproved') return 'alone';
+		if (typeof proof === 'string') {
+			const detour = proof === 'own commit' ? 'first' : 'alone';
+			const isNews = needsProofs && (detour === 'alone' || !this.isSealed);
+			if (isNews && run.first !== undefined) history.metObstacle(run.first, detour);
+			return detour;
+		}
+		if (proof.objects.length === 0 || this.isSealed) return undefined;
 		this.#proofs.add(proof);
-		if (run.first !== undefined) return true;
+		if (run.first !== undefined) return undefined;
 		run.first = statement.strings;
-		return !history.skipsGroup(run.first);
+		return needsProofs ? history.detourOf(run.first) : undefined;
 	}
 
 	/** Runs an operation on the savepoints of a function. A rollback recovers only from a rejection that the function may have seen. */
@@ -323,7 +364,7 @@ export class TransactionGroup {
 
 	/** The check of a prediction takes a round trip before the COMMIT, which pays only if members share it. */
 	#mayPredict(run: MemberRun): boolean {
-		return this.#isShared && this.#mayAssume(run);
+		return this.#isShared && !this.isSealed && this.#mayAssume(run);
 	}
 
 	/** Makes the statements of a member undoable. */

@@ -1,12 +1,16 @@
 import type { SqlStatement } from '../../../host/database.ts';
+import { shortestRecent } from './group-policy.ts';
 
 type Template = SqlStatement['strings'];
+
+/** How a function runs that has met an obstacle: see `Rerun`. */
+export type Detour = 'first' | 'alone';
 
 /** How often a write that has failed or was slow must succeed before its function stops waiting for it again. */
 const successesAfterFailure = 32;
 /** How often in a row a write must change the same number of rows before that is predicted. */
 const equalResults = 128;
-/** The most functions that run alone at once, before one tries a group again. */
+/** The most functions that skip groups at once, before one tries a group again. */
 const skipsMax = 255;
 
 /** The past of one statement. */
@@ -19,11 +23,14 @@ class Past {
 	/** For the functions that begin with it: how many skip groups after the next obstacle, and how many still do. */
 	nextSkips = 0;
 	skips = 0;
+	detour: Detour = 'alone';
+	/** The shortest recent duration of such a function with its own commit. */
+	durationMs = Infinity;
 }
 
 /**
  * Predicts which writes their functions need not wait for: those that have succeeded lately, and whose `changes` nobody
- * reads or that always have the same. Also predicts which functions will have to run alone.
+ * reads or that always have the same. Also predicts which functions will need their own commit, and how long they take.
  * A wrong prediction only makes functions run again.
  */
 export class WriteHistory {
@@ -64,22 +71,33 @@ export class WriteHistory {
 		this.#pastOf(template).isRead = true;
 	}
 
-	/** Whether a function with this first statement had better run alone at once: others have met an obstacle later on. */
-	skipsGroup(first: Template): boolean {
+	/** The detour that a function with this first statement had better take at once: others have met an obstacle later on. */
+	detourOf(first: Template): Detour | undefined {
 		const past = this.#pastOf(first);
-		if (past.skips === 0) return false;
+		if (past.skips === 0) return undefined;
 		past.skips--;
-		return true;
+		return past.detour;
 	}
 
-	metObstacle(first: Template): void {
+	metObstacle(first: Template, detour: Detour): void {
 		const past = this.#pastOf(first);
+		past.detour = detour;
 		past.skips = past.nextSkips;
 		past.nextSkips = Math.min(past.nextSkips * 2 + 1, skipsMax);
 	}
 
 	metNoObstacle(first: Template): void {
 		this.#pastOf(first).nextSkips = 0;
+	}
+
+	/** How long a function with this first statement takes with its own commit. Infinite before the first has committed. */
+	durationMsOf(first: Template): number {
+		return this.#pastOf(first).durationMs;
+	}
+
+	took(first: Template, ms: number): void {
+		const past = this.#pastOf(first);
+		past.durationMs = shortestRecent(past.durationMs, ms);
 	}
 
 	#pastOf(template: Template): Past {

@@ -7,7 +7,13 @@ import {
 } from '../../../sql/description.ts';
 import { isSqlArray } from '../../statements/postgres-parameters.ts';
 import type { CatalogueObject, ObjectName } from './catalogue-queries.ts';
-import { isKnownByName, isPlatformFunction, mayMeanNow, SHAREABLE } from './hazards.ts';
+import {
+	isKnownByName,
+	isPlatformFunction,
+	mayMeanNow,
+	outlastsTransaction,
+	SHAREABLE,
+} from './hazards.ts';
 import { isPlatformTable, type KnownObjects, type Obstacle, type Reach, reachOf } from './reach.ts';
 
 /** The allow-list of verbs. */
@@ -28,6 +34,18 @@ export function judge(description: Description, label: string, known: KnownObjec
 	if (!SHAREABLE_VERBS.includes(description.verb))
 		reach.obstacles.unshift({ hazard: 'transaction', object: label });
 	return reach;
+}
+
+/** Whether a transaction of its own is all that a statement with these obstacles needs. Pure. */
+export function needsOnlyOwnCommit(
+	description: Description,
+	obstacles: readonly Obstacle[],
+): boolean {
+	return (
+		description.isUnderstood &&
+		SHAREABLE_VERBS.includes(description.verb) &&
+		!obstacles.some(({ hazard }) => outlastsTransaction(hazard))
+	);
 }
 
 /** Finds all that any statement on a table can reach. Pure. */

@@ -4,10 +4,17 @@ import { descriptionOf } from '../../../sql/describe.ts';
 import { excerpt } from '../../session/session-run.ts';
 import { Catalogue } from './catalogue.ts';
 import { ownTables, type Part, requireUnchanged } from './catalogue-queries.ts';
-import { hazardWords } from './hazards.ts';
-import { isSelfContained, judge, judgeCommonNames, judgeTable, mayHoldNow } from './judgement.ts';
+import { hazardWords, outlastsTransaction } from './hazards.ts';
+import {
+	isSelfContained,
+	judge,
+	judgeCommonNames,
+	judgeTable,
+	mayHoldNow,
+	needsOnlyOwnCommit,
+} from './judgement.ts';
 import type { KnownObjects, Obstacle, Reach } from './reach.ts';
-import { type Proof, RECHECK_AFTER_MS, type Sharing } from './sharing.ts';
+import { type Proof, RECHECK_AFTER_MS, type Refusal, type Sharing } from './sharing.ts';
 
 type Template = SqlStatement['strings'];
 
@@ -28,6 +35,7 @@ export interface PostgresSharingParts {
 /** The result for one template. */
 interface Finding extends Proof {
 	readonly obstacle: Obstacle | undefined;
+	readonly needsOnlyOwnCommit: boolean;
 	readonly mayLeaveState: boolean;
 	/** Whether it names only the platform's tables, which have no dates. */
 	readonly isOfPlatform: boolean;
@@ -36,6 +44,7 @@ interface Finding extends Proof {
 const ofCatalogue: Finding = {
 	objects: [],
 	obstacle: undefined,
+	needsOnlyOwnCommit: true,
 	mayLeaveState: false,
 	isOfPlatform: true,
 };
@@ -68,16 +77,16 @@ export class PostgresSharing implements Sharing {
 		return false;
 	}
 
-	proofOf({ strings, values }: SqlStatement): Proof | 'obstacle' | 'unproved' {
+	proofOf({ strings, values }: SqlStatement): Proof | Refusal {
 		const finding = this.#findingOf(strings);
 		if (finding === undefined) return 'unproved';
 		const { obstacle, isOfPlatform } = finding;
 		if (obstacle === undefined) {
 			const hasNow = !isOfPlatform && !this.#parts.sharedNow && values.some(mayHoldNow);
-			return hasNow ? 'unproved' : finding;
+			return hasNow ? 'own commit' : finding;
 		}
 		if (this.#met.size < STATEMENTS_MAX) this.#met.set(obstacle.object, obstacle);
-		return 'obstacle';
+		return finding.needsOnlyOwnCommit ? 'own commit' : 'obstacle';
 	}
 
 	guardOf(proofs: ReadonlySet<Proof>): SqlStatement | undefined {
@@ -138,9 +147,10 @@ export class PostgresSharing implements Sharing {
 		const finding = {
 			objects: [...reach.objects],
 			obstacle: this.#obstaclesOf(reach)[0],
+			needsOnlyOwnCommit: needsOnlyOwnCommit(description, reach.obstacles),
 			// Another process may replace a function at any time, and only a group checks that before it commits.
 			mayLeaveState:
-				reach.obstacles.some(({ hazard }) => hazard === 'session' || hazard === 'unknown') ||
+				reach.obstacles.some(({ hazard }) => outlastsTransaction(hazard)) ||
 				[...reach.objects].some(({ parts }) => parts.some(isRoutine)),
 			isOfPlatform:
 				description.isUnderstood && description.tables.length > 0 && isSelfContained(description),

@@ -7,12 +7,20 @@ export interface Proof {
 	readonly objects: readonly CatalogueObject[];
 }
 
+/** Why a statement may not share a transaction of the server. */
+export type Refusal =
+	/** It needs only a transaction that has begun for its function, and that ends with it. */
+	| 'own commit'
+	/** It may also depend on the timeouts, or on being the first statement, so it always needs its own connection. */
+	| 'obstacle'
+	/** It needs its own connection this time. */
+	| 'unproved';
+
 /** Decides which transactions may share one of the server. */
 export interface Sharing {
 	/** Whether no transactions may. Never rejects. */
 	forbidsGroups(): Promise<boolean>;
-	/** Returns `obstacle` if the statement must always run alone, and `unproved` if it must this time. */
-	proofOf(statement: SqlStatement): Proof | 'obstacle' | 'unproved';
+	proofOf(statement: SqlStatement): Proof | Refusal;
 	/** Returns a statement that fails if the schema has changed since the proofs; `undefined` if they do not depend on it. */
 	guardOf(proofs: ReadonlySet<Proof>): SqlStatement | undefined;
 	/** Whether the session must be reset after the transaction of a statement. */

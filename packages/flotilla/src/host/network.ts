@@ -84,7 +84,7 @@ export interface ByteStream {
 	start(handlers: ByteStreamHandlers): void;
 	/**
 	 * Queues bytes, which then belong to the stream. Returns `false` when more than 1 MiB is queued:
-	 * wait for `drain`. Drops bytes written after the end.
+	 * wait for `drain`. Drops bytes written after the end. Each write may cost a system call, so join small ones.
 	 */
 	write(bytes: Uint8Array): boolean;
 	/**

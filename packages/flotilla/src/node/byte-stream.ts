@@ -12,7 +12,7 @@ const silenceMs = 30_000;
 /**
  * A TCP or TLS socket as a byte stream.
  *
- * - All writes of one turn of the event loop leave in one system call.
+ * - Each write costs a system call, unless earlier bytes still wait.
  * - When the other side has ended, the queued bytes are still sent, then this direction ends, too
  * (`allowHalfOpen` is off): the
  *    interface has no event for a half-closed stream, so nothing would ever end it. Later writes
@@ -30,7 +30,6 @@ export class SocketStream implements ByteStream {
 	#closedBeforeStart = false;
 	#destroyedHere = false;
 	#endedThere = false;
-	#corked = false;
 	#full = false;
 
 	/** @param socket A connected socket after its TLS handshake. */
@@ -75,7 +74,6 @@ export class SocketStream implements ByteStream {
 	write(bytes: Uint8Array): boolean {
 		// Drop the bytes. Do not ask to wait, because `drain` would never come.
 		if (this.#endedThere || !this.#socket.writable) return true;
-		this.#cork();
 		this.#socket.write(bytes);
 		if (this.#socket.writableLength <= hostLimits.writeBufferBytes) return true;
 		this.#full = true;
@@ -97,19 +95,6 @@ export class SocketStream implements ByteStream {
 	destroy(): void {
 		this.#destroyedHere = true;
 		this.#socket.destroy();
-	}
-
-	#cork(): void {
-		if (this.#corked) return;
-		this.#corked = true;
-		this.#socket.cork();
-		// Runs after the current callback and all its microtasks, before any I/O.
-		process.nextTick(SocketStream.#uncork, this);
-	}
-
-	static #uncork(this: void, stream: SocketStream): void {
-		stream.#corked = false;
-		stream.#socket.uncork();
 	}
 
 	#onDrain(): void {

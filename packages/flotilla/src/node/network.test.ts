@@ -43,20 +43,6 @@ test('what comes out is never a Buffer', async () => {
 	assert.equal(Object.getPrototypeOf(peer.chunks[0]), Uint8Array.prototype);
 });
 
-test('many small writes of one turn leave together', async () => {
-	await using server = await serve();
-	const client = await open(server);
-	const peer = await server.next();
-	for (let i = 0; i < 100; i++) client.stream.write(Buffer.from('x'));
-	// Includes writes in microtasks, as when a hundred calls complete at once.
-	await Promise.resolve();
-	client.stream.write(Buffer.from('y'));
-	client.stream.end();
-	await peer.closed;
-	assert.equal(peer.text(), `${'x'.repeat(100)}y`);
-	assert.equal(peer.chunks.length, 1);
-});
-
 test('writing signals backpressure beyond 1 MiB, and signals when it may resume', async () => {
 	await using server = await serve();
 	const client = await open(server);

@@ -12,7 +12,7 @@ export interface Encodable {
 /** A larger buffer serves only a larger frame. The allocator reuses buffers of this size, but maps each large one from the system. */
 const chunkBytesMax = 65_536;
 
-/** Encodes each frame once, in the buffer in which it leaves. Between two batches it holds no memory. */
+/** Encodes each frame once, into the buffer of its batch. Between two batches it holds no memory. */
 export class FrameWriter {
 	/** The number of bytes since the last `take`. */
 	sizeBytes = 0;
@@ -55,15 +55,18 @@ export class FrameWriter {
 		return chunks;
 	}
 
-	/** A batch is probably as large as the one before. If it is larger, each new chunk doubles it. */
+	/** A batch is probably as large as the one before. If it is larger, its chunk doubles, because each chunk costs a system call. */
 	#chunkFor(frameBytes: number): Buffer {
-		if (this.#chunk !== undefined && this.#end + frameBytes <= this.#chunk.length) {
-			return this.#chunk;
-		}
-		this.#closeChunk();
-		const expectedBytes = Math.min(Math.max(this.#lastBatchBytes, this.sizeBytes), chunkBytesMax);
-		this.#chunk = Buffer.allocUnsafe(Math.max(frameBytes, expectedBytes));
-		return this.#chunk;
+		if (this.#end + frameBytes <= (this.#chunk?.length ?? 0)) return this.#chunk as Buffer;
+		if (this.#end + frameBytes > chunkBytesMax) this.#closeChunk();
+		const expectedBytes = Math.min(
+			Math.max(this.#lastBatchBytes, 2 * this.sizeBytes),
+			chunkBytesMax,
+		);
+		const grown = Buffer.allocUnsafe(Math.max(this.#end + frameBytes, expectedBytes));
+		this.#chunk?.copy(grown, 0, 0, this.#end);
+		this.#chunk = grown;
+		return grown;
 	}
 
 	#closeChunk(): void {

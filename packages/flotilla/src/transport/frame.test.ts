@@ -257,3 +257,17 @@ test('batches of any size leave in chunks of whole frames, and without a byte of
 		{ numRuns: 50 },
 	);
 });
+
+test('a batch of up to 64 KiB leaves in one chunk, whatever the size of the batch before', async () => {
+	const sizes = fc.array(fc.nat(2_000), { minLength: 1, maxLength: 32 });
+	await fc.assert(
+		fc.property(fc.array(sizes, { maxLength: 4 }), (batches) => {
+			const writer = new FrameWriter();
+			for (const batch of batches) {
+				for (const size of batch) writer.add(frameKind.reply, 1, 'x'.repeat(size));
+				assert.equal(writer.take().length, 1);
+			}
+		}),
+		{ numRuns: 50, seed: 1 },
+	);
+});

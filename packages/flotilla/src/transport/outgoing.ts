@@ -7,6 +7,7 @@ import { type Encodable, FrameWriter } from './frame-writer.ts';
 export class Outgoing {
 	readonly #stream: ByteStream;
 	readonly #clock: Clock;
+	readonly #onAccepted: (() => void) | undefined;
 	readonly #frames = new FrameWriter();
 	#scheduled = false;
 	#full = false;
@@ -14,9 +15,11 @@ export class Outgoing {
 	/** The time of the last write, on the monotonic clock. */
 	lastMs: number;
 
-	constructor(stream: ByteStream, clock: Clock) {
+	/** @param onAccepted Called when the stream has taken the frames of a turn without filling up, so that no `drain` follows. */
+	constructor(stream: ByteStream, clock: Clock, onAccepted?: () => void) {
 		this.#stream = stream;
 		this.#clock = clock;
+		this.#onAccepted = onAccepted;
 		this.lastMs = clock.monotonicMs();
 	}
 
@@ -34,6 +37,7 @@ export class Outgoing {
 		this.#clock.defer(() => {
 			this.#scheduled = false;
 			this.#flush();
+			if (!this.#full) this.#onAccepted?.();
 		});
 	}
 

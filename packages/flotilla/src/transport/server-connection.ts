@@ -58,7 +58,7 @@ export class ServerConnection implements ResponseSink {
 		this.#parts = parts;
 		this.#stream = stream;
 		const { clock, crypto } = parts.host;
-		this.#outgoing = new Outgoing(stream, clock);
+		this.#outgoing = new Outgoing(stream, clock, () => this.#release());
 		this.#receivedMs = clock.monotonicMs();
 		this.#nonce = freshNonce(crypto);
 		this.#entering = clock.setTimer(transportLimits.connectTimeoutMs, () => this.#fail());
@@ -167,6 +167,11 @@ export class ServerConnection implements ResponseSink {
 
 	#drained(): void {
 		this.#outgoing.drained();
+		this.#release();
+	}
+
+	/** Continues to read requests and to send items, once the responses have left. */
+	#release(): void {
 		if (!this.#paused || this.#outgoing.waitingBytes > hostLimits.writeBufferBytes) return;
 		this.#paused = false;
 		this.#receivedMs = this.#parts.host.clock.monotonicMs();

@@ -1,35 +1,29 @@
+const digits = '0123456789abcdef';
+const placeholder = 'x'.charCodeAt(0);
+
 /** Returns two lower-case hexadecimal digits for each byte of a digest or a key. */
 export function hex(bytes: Uint8Array): string {
-	const codes = new Array<number>(bytes.length * 2);
-	for (let at = 0; at < bytes.length; at++) {
-		codes[at * 2] = digit((bytes[at] as number) >>> 4);
-		codes[at * 2 + 1] = digit(bytes[at] as number);
+	return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('hex');
+}
+
+/**
+ * Replaces each `x` of a layout by the next lower-case hexadecimal digit of some 32-bit words. It makes the string at
+ * once: a sum of short ones is a tree, which JSON, headers and maps must flatten.
+ */
+export function hexIn(layout: string, words: readonly number[]): string {
+	const codes = new Array<number>(layout.length);
+	for (let at = 0, place = 0; at < layout.length; at++) {
+		codes[at] = layout.charCodeAt(at);
+		if (codes[at] !== placeholder) continue;
+		const word = words[place >>> 3] as number;
+		codes[at] = digits.charCodeAt((word >>> (28 - 4 * (place++ & 7))) & 0xf);
 	}
 	return String.fromCharCode(...codes);
 }
 
-/** Returns the eight lower-case hexadecimal digits of a 32-bit word. */
-export function hexOfWord(word: number): string {
-	// One string at once: a sum of short ones is a tree, which JSON must flatten.
-	return String.fromCharCode(
-		digit(word >>> 28),
-		digit(word >>> 24),
-		digit(word >>> 20),
-		digit(word >>> 16),
-		digit(word >>> 12),
-		digit(word >>> 8),
-		digit(word >>> 4),
-		digit(word),
-	);
-}
-
-function digit(bits: number): number {
-	return '0123456789abcdef'.charCodeAt(bits & 0xf);
-}
-
 /** The value of each lower-case digit by its code, and -1 for other characters. */
 const values = Int8Array.from({ length: 128 }, (_, code) =>
-	'0123456789abcdef'.indexOf(String.fromCharCode(code)),
+	digits.indexOf(String.fromCharCode(code)),
 );
 
 /**

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
 import { nodeRandom } from '../node/random.ts';
-import { timeOfUuidV7, uuidV7 } from './identifiers.ts';
+import { timeOfUuidV7, uuidV7, uuidV8 } from './identifiers.ts';
 
 const random = nodeRandom(3);
 
@@ -50,4 +50,18 @@ test('other strings have no timestamp', () => {
 		`${uuid.slice(0, 19)}c${uuid.slice(20)}`,
 	];
 	for (const text of wrong) assert.equal(timeOfUuidV7(text), undefined, text);
+});
+
+test('a UUIDv8 has all bits of its first 16 bytes, apart from version and variant', async () => {
+	await fc.assert(
+		fc.property(fc.uint8Array({ minLength: 17, maxLength: 33 }), (memory) => {
+			const bytes = memory.subarray(1);
+			const expected = Buffer.from(bytes.subarray(0, 16));
+			expected[6] = 0x80 | (expected.readUint8(6) & 0x0f);
+			expected[8] = 0x80 | (expected.readUint8(8) & 0x3f);
+			const parts = /^(.{8})(.{4})(.{4})(.{4})(.{12})$/.exec(expected.toString('hex'));
+			assert.equal(uuidV8(bytes), parts?.slice(1).join('-'));
+		}),
+		{ seed: 1 },
+	);
 });

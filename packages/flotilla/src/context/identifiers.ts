@@ -1,28 +1,30 @@
 import type { Clock } from '../host/clock.ts';
 import type { RandomSource } from '../host/random.ts';
-import { hex, hexOfWord } from './hex.ts';
+import { hexIn } from './hex.ts';
+
+const layout = 'xxxxxxxx-xxxx-xxxx-xxxx-xxxxxxxxxxxx';
 
 /** Creates a UUID of version 7 (RFC 9562). UUIDs sort by the millisecond of their creation. */
 export function uuidV7(clock: Clock, random: RandomSource): string {
-	const time = Math.max(0, Math.floor(clock.wallMs())).toString(16).padStart(12, '0');
-	const a = lastDigits(random.uint32() & 0xfff, 3);
-	const b = lastDigits(0x8000 | (random.uint32() & 0x3fff), 4);
-	const c = lastDigits(random.uint32(), 8) + lastDigits(random.uint32() & 0xffff, 4);
-	return `${time.slice(0, 8)}-${time.slice(8)}-7${a}-${b}-${c}`;
+	const timeMs = Math.max(0, Math.floor(clock.wallMs()));
+	const a = 0x7000 | (random.uint32() & 0xfff);
+	const b = 0x8000 | (random.uint32() & 0x3fff);
+	const c = random.uint32();
+	const d = random.uint32() & 0xffff;
+	return hexIn(layout, [
+		(timeMs / 0x10000) | 0,
+		(timeMs << 16) | a,
+		(b << 16) | (c >>> 16),
+		(c << 16) | d,
+	]);
 }
 
 /** Creates a UUID of version 8 (RFC 9562) from the first 16 of some random-looking bytes, such as a digest. */
 export function uuidV8(bytes: Uint8Array): string {
-	const digits = hex(bytes);
-	const variant = lastDigits(0x8 | (Number.parseInt(digits.slice(16, 17), 16) & 0x3), 1);
-	const parts = [
-		digits.slice(0, 8),
-		digits.slice(8, 12),
-		`8${digits.slice(13, 16)}`,
-		`${variant}${digits.slice(17, 20)}`,
-		digits.slice(20, 32),
-	];
-	return parts.join('-');
+	const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+	const withVersion = (view.getInt32(4) & ~0xf000) | 0x8000;
+	const withVariant = (view.getInt32(8) & 0x3fffffff) | 0x80000000;
+	return hexIn(layout, [view.getInt32(0), withVersion, withVariant, view.getInt32(12)]);
 }
 
 /** The creation time of a UUIDv7 in milliseconds since 1970; `undefined` for any other text. */
@@ -31,8 +33,4 @@ export function timeOfUuidV7(text: string): number | undefined {
 		text,
 	);
 	return match === null ? undefined : Number.parseInt(`${match[1]}${match[2]}`, 16);
-}
-
-function lastDigits(value: number, digits: number): string {
-	return hexOfWord(value).slice(-digits);
 }

@@ -1,5 +1,5 @@
 import type { RandomSource } from '../host/random.ts';
-import { hexOfWord, wordOfHex } from './hex.ts';
+import { hexIn, wordOfHex } from './hex.ts';
 
 /**
  * The place of one span in a trace (W3C Trace Context, level 1). Every call has one, so identifiers are
@@ -151,23 +151,24 @@ export class TraceContext {
 
 	/** 32 hexadecimal digits. */
 	get traceId(): string {
-		return hexOfWord(this.#a) + hexOfWord(this.#b) + hexOfWord(this.#c) + hexOfWord(this.#d);
+		return hexIn(traceLayout, [this.#a, this.#b, this.#c, this.#d]);
 	}
 
 	/** 16 hexadecimal digits. */
 	get spanId(): string {
-		return hexOfWord(this.#spanHigh) + hexOfWord(this.#spanLow);
+		return hexIn(spanLayout, [this.#spanHigh, this.#spanLow]);
 	}
 
 	/** 16 hexadecimal digits; `undefined` at the root. */
 	get parentSpanId(): string | undefined {
 		if (this.#parentHigh === 0 && this.#parentLow === 0) return undefined;
-		return hexOfWord(this.#parentHigh) + hexOfWord(this.#parentLow);
+		return hexIn(spanLayout, [this.#parentHigh, this.#parentLow]);
 	}
 
 	/** The `traceparent` header for requests that this span causes. */
 	get traceparent(): string {
-		return `00-${this.traceId}-${this.spanId}-${this.sampled ? '01' : '00'}`;
+		const words = [this.#a, this.#b, this.#c, this.#d, this.#spanHigh, this.#spanLow];
+		return hexIn(this.sampled ? sampledLayout : unsampledLayout, words);
 	}
 
 	/** The headers for requests that this span causes. */
@@ -176,6 +177,11 @@ export class TraceContext {
 		return state === undefined ? { traceparent } : { traceparent, tracestate: state };
 	}
 }
+
+const traceLayout = 'x'.repeat(32);
+const spanLayout = 'x'.repeat(16);
+const sampledLayout = `00-${traceLayout}-${spanLayout}-01`;
+const unsampledLayout = `00-${traceLayout}-${spanLayout}-00`;
 
 const stateMembersMax = 32;
 const stateKey = /^[a-z0-9][a-z0-9_*/@-]{0,255}$/;

@@ -8,6 +8,7 @@ export { describeFrames } from './call/describe-frames.ts';
 export { errorMakers } from './call/error-makers.ts';
 export { type ExternalClient, type ExternalRequest, isSafeToRepeat } from './call/external-api.ts';
 export { isUnrecorded } from './call/invalid-retry.ts';
+export { isPending } from './call/pending-result.ts';
 export { isAdmissionRejection } from './call/retry.ts';
 export { bracketPairs, httpRequestOf } from './client/request.ts';
 export { Cancellation } from './context/cancellation.ts';

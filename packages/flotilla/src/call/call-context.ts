@@ -42,6 +42,8 @@ export interface InvokeOptions {
 	readonly onlyRecorded?: boolean | undefined;
 	/** Set only by a gateway, for a streaming query: see `CallOrigin.followsCommand`. */
 	readonly followsCommand?: boolean | undefined;
+	/** Set only by a gateway, for a streaming query: see `CallOrigin.readsWhile`. */
+	readonly readsWhile?: Readonly<Record<string, unknown>> | undefined;
 	/** Called before the result or declared error, if it was recorded for an earlier attempt. */
 	readonly onReplay?: (() => void) | undefined;
 	/** Set only by a gateway: the authenticated caller. Otherwise that of the calling context applies. */
@@ -115,6 +117,8 @@ export class CallContext implements Context {
 	readonly forwarding: Forwarding | undefined;
 	/** Whether the caller of a streaming query has the result of a command of the same trace, and waits for a change. */
 	readonly followsCommand: boolean;
+	/** See `InvokeOptions`. */
+	readonly readsWhile: InvokeOptions['readsWhile'];
 	/** Set when the handler of another command calls this one without a key. */
 	readonly inner: InnerCommand | undefined;
 	/** Set for a command that takes part in a transaction of another service. */
@@ -160,6 +164,7 @@ export class CallContext implements Context {
 		this.sent = parts.sent;
 		this.onlyRecorded = parts.onlyRecorded;
 		this.followsCommand = parts.followsCommand === true;
+		this.readsWhile = parts.readsWhile;
 		this.inner = parts.inner;
 		this.branch = parts.branch;
 		this.supervisor = parts.supervisor;
@@ -296,6 +301,7 @@ export interface CallContextParts {
 	readonly idempotencyKey: string | undefined;
 	readonly onlyRecorded: boolean;
 	readonly followsCommand?: boolean | undefined;
+	readonly readsWhile?: InvokeOptions['readsWhile'];
 	readonly inner: InnerCommand | undefined;
 	readonly branch: Branch | undefined;
 	readonly supervisor?: Supervisor | undefined;

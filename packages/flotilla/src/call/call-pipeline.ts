@@ -325,6 +325,7 @@ export class CallPipeline implements CallOwner {
 			forwarding: options?.forwarding,
 			onlyRecorded: options?.onlyRecorded ?? false,
 			followsCommand: options?.followsCommand,
+			readsWhile: options?.readsWhile,
 			inner,
 			branch: branchOf(operation, parent, options),
 			supervisor: options?.supervisor,

@@ -72,6 +72,7 @@ const request: fc.Arbitrary<CallRequest> = fc.record(
 		),
 		onlyRecorded: perhaps(fc.constant(true)),
 		followsCommand: perhaps(fc.constant(true)),
+		readsWhile: perhaps(fc.constant({ status: 'pending', attempts: 0 })),
 		isAccepted: perhaps(fc.constant(true)),
 		operatorRetries: perhaps(fc.integer({ min: 1 })),
 		clientAddress: perhaps(fc.ipV4()),

@@ -7,6 +7,7 @@ import {
 	type Fields,
 	fieldsOf,
 	isObject,
+	object,
 	optional,
 	positive,
 	text,
@@ -49,6 +50,8 @@ export interface CallRequest {
 	readonly onlyRecorded?: boolean | undefined;
 	/** Whether the caller of a streaming query has the result of a command of the same trace. */
 	readonly followsCommand?: boolean | undefined;
+	/** The caller of a streaming query leaves after the first item whose fields do not have these values. */
+	readonly readsWhile?: Fields | undefined;
 	/** The transaction of the calling service in which the command takes part: see `Branch`. */
 	readonly transaction?: string | undefined;
 	/** For a streaming result: the number of items that may be sent before the caller requests more. */
@@ -152,6 +155,7 @@ function optionsText(request: CallRequest): string {
 		origin: request.origin,
 		transaction: request.transaction,
 		credit: request.credit,
+		readsWhile: request.readsWhile,
 		consistency: request.consistency,
 		seen: request.seen,
 		schemaVersion: request.schemaVersion,
@@ -195,6 +199,7 @@ export function decodeRequest(body: Uint8Array): CallRequest {
 		followsCommand: (flags & flag.followsCommand) !== 0 || undefined,
 		transaction: optional(options, 'transaction', transactionId),
 		credit: optional(options, 'credit', whole),
+		readsWhile: optional(options, 'readsWhile', object),
 		consistency: isConsistency(options.consistency) ? options.consistency : undefined,
 		seen: optional(options, 'seen', text),
 		schemaVersion: optional(options, 'schemaVersion', positive),
@@ -238,15 +243,12 @@ export function transactionId(fields: Fields, name: string): string {
 }
 
 function principal(fields: Fields, name: string): Principal {
-	const value = fields[name];
-	if (!isObject(value)) throw malformed(`'${name}' is not an object`);
+	const value = object(fields, name);
 	const tenant = optional(value, 'tenant', text);
-	return {
-		subject: text(value, 'subject'),
-		issuer: text(value, 'issuer'),
-		...(tenant === undefined ? {} : { tenant }),
-		scopes: texts(value, 'scopes'),
-	};
+	const subject = text(value, 'subject');
+	const issuer = text(value, 'issuer');
+	const scopes = texts(value, 'scopes');
+	return tenant === undefined ? { subject, issuer, scopes } : { subject, issuer, tenant, scopes };
 }
 
 function origin(fields: Fields, name: string): WorkOrigin {

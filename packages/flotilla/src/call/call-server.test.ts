@@ -100,6 +100,14 @@ test('the end needs no credit', async () => {
 	assert.deepEqual(await kindsUntilPong(peer), ['item', 'item', 'item', 'end']);
 });
 
+test('a stream ends behind the first item that differs from `readsWhile`', async () => {
+	await using opened = new AsyncDisposableStack();
+	const { peer, yielded } = await openCounter(opened);
+	peer.send(count(10, { credit: 10, readsWhile: { number: 1, text: '' } }));
+	assert.deepEqual(await kindsUntilPong(peer), ['item', 'item', 'end']);
+	assert.equal(yielded(), 2);
+});
+
 test('a deadline ends a stream that waits for credit', async () => {
 	await using opened = new AsyncDisposableStack();
 	const { peer, pipe } = await openCounter(opened);

@@ -15,6 +15,7 @@ import {
 	encodeReport,
 } from './call-request.ts';
 import { ItemFlow } from './item-flow.ts';
+import { isPending } from './pending-result.ts';
 import type { Supervisor } from './supervisor.ts';
 
 /** Runs the calls of other instances. */
@@ -91,7 +92,7 @@ export class CallServer {
 		cancellation: Cancellation,
 		incoming: IncomingRequest,
 	): Promise<void> {
-		const { input, credit = 1 } = request;
+		const { input, credit = 1, readsWhile } = request;
 		const options = optionsOf(request, cancellation, incoming);
 		const flow = new ItemFlow(incoming, cancellation, credit);
 		try {
@@ -104,7 +105,10 @@ export class CallServer {
 			incoming.onCancel = cancel;
 			for await (const item of { [Symbol.asyncIterator]: () => items }) {
 				// If `permit` returns false, the next item reports the reason.
-				if (await flow.permit()) incoming.item(JSON.stringify(item));
+				if (!(await flow.permit())) continue;
+				incoming.item(JSON.stringify(item));
+				// Before the handler is closed, so that the end leaves in the packet of the item.
+				if (readsWhile !== undefined && !isPending(item, readsWhile)) return incoming.end();
 			}
 			incoming.end();
 		} catch (error) {

@@ -76,6 +76,7 @@ function requestOf(call: CallContext, { mesh }: ClientConnection): Encodable {
 		origin: operation.kind === 'command' && hasGeneratedKey(call.origin) ? call.origin : undefined,
 		onlyRecorded: call.onlyRecorded || undefined,
 		followsCommand: call.followsCommand || undefined,
+		readsWhile: call.readsWhile,
 		transaction: call.branch?.transaction,
 		credit: operation.streaming ? formatLimits.streamItemsAhead : undefined,
 		consistency: call.consistency === 'strong' ? undefined : call.consistency,

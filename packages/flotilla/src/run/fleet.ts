@@ -99,6 +99,11 @@ export interface CallOrigin {
 	 * trace. If its ordering key has had no event since that commit, `live` waits up to a second for one before it reads.
 	 */
 	readonly followsCommand?: boolean | undefined;
+	/**
+	 * For a streaming query: the caller reads only while the fields of each item have these values, in wire form. An instance
+	 * in another process may then end the stream after the first other item, which saves the message that cancels it.
+	 */
+	readonly readsWhile?: Readonly<Record<string, unknown>> | undefined;
 	/** Called before the result, or the declared error, when it was recorded for an earlier attempt. */
 	readonly onReplay?: (() => void) | undefined;
 	/** The level of a query. Default: `strong`. */

@@ -16,6 +16,12 @@ export function isObject(value: unknown): value is Fields {
 	return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
+export function object(fields: Fields, name: string): Fields {
+	const value = fields[name];
+	if (!isObject(value)) throw malformed(`'${name}' is not an object`);
+	return value;
+}
+
 export function text(fields: Fields, name: string): string {
 	const value = fields[name];
 	if (typeof value !== 'string') throw malformed(`'${name}' is not a string`);

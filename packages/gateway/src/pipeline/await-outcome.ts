@@ -1,5 +1,6 @@
 import {
 	type HttpOperation,
+	isPending,
 	knownFields,
 	type Operation,
 	OutcomeAdmission,
@@ -53,7 +54,8 @@ export async function awaitOutcome(
 	const endMs = clock.monotonicMs() + waitMs;
 	try {
 		// `followsCommand` skips the query's first read. A change without an event then shows only at its next poll, which a short wait would miss.
-		const origin = { ...caller, followsCommand: waitMs >= 2 * fixedLimits.currentStateMs };
+		const followsCommand = waitMs >= 2 * fixedLimits.currentStateMs;
+		const origin = { ...caller, followsCommand, readsWhile: condition.while };
 		const values = fleet.stream(watch, inputOf(watch, response), origin)[Symbol.asyncIterator]();
 		try {
 			let leftMs = Math.max(waitMs, fixedLimits.currentStateMs);
@@ -72,13 +74,6 @@ export async function awaitOutcome(
 		fleet.telemetry.log('debug', 'waiting for an outcome failed', fields, caller.trace);
 	}
 	return latest;
-}
-
-export function isPending(response: unknown, pattern: OutcomeWait['condition']['while']): boolean {
-	if (typeof response !== 'object' || response === null) return false;
-	return Object.entries(pattern).every(
-		([field, value]) => (response as Record<string, unknown>)[field] === value,
-	);
 }
 
 /** The fields of the result that the streaming query takes as input. */

@@ -7,7 +7,13 @@ import type {
 	Operation,
 	TraceContext,
 } from 'flotilla/internal';
-import { accountPathOf, admissionLimits, isUnrecorded, missingScope } from 'flotilla/internal';
+import {
+	accountPathOf,
+	admissionLimits,
+	isPending,
+	isUnrecorded,
+	missingScope,
+} from 'flotilla/internal';
 import type { CallOrigin, Fleet } from 'flotilla/run';
 import type { Credentials, Sender } from '../credentials/credentials.ts';
 import type { Verifier } from '../credentials/verifier.ts';
@@ -17,7 +23,7 @@ import type { Reachable } from '../reachable.ts';
 import { unauthenticated } from '../rejections.ts';
 import { UnknownFieldsError } from '../unknown-fields-error.ts';
 import { type Attempt, Attempts, accountDigest } from './attempts.ts';
-import { awaitOutcome, isPending, type OutcomeWait, outcomeWaitsOf } from './await-outcome.ts';
+import { awaitOutcome, type OutcomeWait, outcomeWaitsOf } from './await-outcome.ts';
 import { type OpenStream, OpenStreams, type StreamReader } from './open-streams.ts';
 
 /** A request as its protocol describes it. The pipeline does the rest. */

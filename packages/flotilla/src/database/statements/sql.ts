@@ -39,28 +39,25 @@ export function sql(strings: TemplateStringsArray, ...parameters: readonly SqlPa
 
 /** Like `sql`, for a tag that has its parameters in an array. The result may keep that array. */
 export function sqlOf(strings: readonly string[], parameters: SqlParameter[]): Sql {
-	let count = 0;
-	let hasPieces = false;
+	let count = parameters.length;
+	let pieces: (readonly string[] | undefined)[] | undefined;
 	for (let index = 0; index < parameters.length; index++) {
 		const parameter = parameters[index];
 		if (parameter === undefined) parameters[index] = null;
-		const isPiece = isSql(parameter);
-		hasPieces ||= isPiece;
-		count += isPiece ? parameter.values.length : 1;
+		else if (isSql(parameter)) {
+			pieces ??= new Array(parameters.length);
+			pieces[index] = parameter.strings;
+			count += parameter.values.length - 1;
+		}
 	}
-	if (!hasPieces) return new Piece(strings, parameters as SqlValue[]);
+	if (pieces === undefined) return new Piece(strings, parameters as SqlValue[]);
 	if (parameters.length === 1 && strings[0] === '' && strings[1] === '')
 		return parameters[0] as Sql;
 	const values = new Array<SqlValue>(count);
-	let at = 0;
-	const pieces = parameters.map((parameter) => {
-		if (!isSql(parameter)) {
-			values[at++] = parameter as SqlValue;
-			return undefined;
-		}
-		for (const value of parameter.values) values[at++] = value;
-		return parameter.strings;
-	});
+	for (let index = 0, at = 0; index < parameters.length; index++) {
+		if (pieces[index] === undefined) values[at++] = parameters[index] as SqlValue;
+		else for (const value of (parameters[index] as Sql).values) values[at++] = value;
+	}
 	return new Piece(combinedStrings(strings, pieces), values);
 }
 

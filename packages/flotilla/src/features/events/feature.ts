@@ -343,12 +343,9 @@ class Messaging implements FeatureInstance {
 		const { peers } = this.#parts;
 		const deliver = peers.serves(service)
 			? (event: StoredEvent, isFirst?: boolean) => this.#deliverHere(service, event, isFirst)
-			: async ({ position: _, ...event }: StoredEvent, isFirst?: boolean) => {
-					await peers.request(
-						{ service },
-						'event',
-						encodeEvent({ subscriber: service, isFirst, ...event }),
-					);
+			: async (event: StoredEvent, isFirst?: boolean) => {
+					const message = encodeEvent({ subscriber: service, isFirst, ...event });
+					await peers.request({ service }, 'event', message);
 				};
 		if (peers.mesh === undefined) return { service, deliver };
 		// A rule may be withdrawn after the subscription. The events are parked until it is back.

@@ -277,7 +277,8 @@ export class Peers {
 			throw new FlotillaError('FLOTILLA_UNAVAILABLE', message);
 		}
 		if (instance !== undefined) return this.instances.named(service, instance);
-		const { connection } = await this.instances.service(service).choose();
+		const chosen = this.instances.service(service).choose();
+		const { connection } = chosen instanceof Promise ? await chosen : chosen;
 		if (connection !== undefined) return connection;
 		throw new FlotillaError('FLOTILLA_UNAVAILABLE', `The instance of ${service} has just stopped.`);
 	}

@@ -87,11 +87,14 @@ export class LogWriter implements LogHandle {
 	}
 
 	/** Appends the remaining events, and rejects further ones. */
-	async close(): Promise<void> {
-		if (this.#lastTurn !== undefined) await this.#lastTurn;
+	close(): Promise<void> | undefined {
+		return this.#lastTurn?.then(() => this.#closeNow()) ?? this.#closeNow();
+	}
+
+	#closeNow(): Promise<void> | undefined {
 		this.emission.close();
 		const emitted = this.emission.take();
-		if (emitted.length > 0) await this.#appendEmitted(emitted);
+		return emitted.length > 0 ? this.#appendEmitted(emitted) : undefined;
 	}
 
 	/** Encrypts the personal fields of an event. Drops those of an erased person: late work must not bring them back. */

@@ -165,21 +165,23 @@ function subscriberOf(
 ): Subscriber {
 	const service = parts.service.contract.name;
 	let broadcastsInFlight = 0;
+	const run = (one: Subscribed, event: StoredEvent, isFirst: boolean): Promise<void> =>
+		parts.host.clock.detach(() => deliver(parts, one, event, isFirst));
+	const broadcast = async (one: Subscribed, event: StoredEvent): Promise<void> => {
+		// No emitter waits for these, so nothing else bounds them.
+		if (broadcastsInFlight >= eventLimits.broadcastsInFlight) {
+			return countLost(parts.telemetry, { event: event.event, subscriber: service }, 1);
+		}
+		broadcastsInFlight++;
+		// The failure is in the log, and nothing retries.
+		await run(one, event, false).catch(() => {});
+		broadcastsInFlight--;
+	};
 	return {
 		service,
-		deliver: async (event, isFirst = false) => {
+		deliver: (event, isFirst = false) => {
 			const one = subscribed.get(event.event) as Subscribed;
-			const run = (): Promise<void> =>
-				parts.host.clock.detach(() => deliver(parts, one, event, isFirst));
-			if (one.type.reach === 'durable') return run();
-			// No emitter waits for these, so nothing else bounds them.
-			if (broadcastsInFlight >= eventLimits.broadcastsInFlight) {
-				return countLost(parts.telemetry, { event: event.event, subscriber: service }, 1);
-			}
-			broadcastsInFlight++;
-			// The failure is in the log, and nothing retries.
-			await run().catch(() => {});
-			broadcastsInFlight--;
+			return one.type.reach === 'durable' ? run(one, event, isFirst) : broadcast(one, event);
 		},
 	};
 }

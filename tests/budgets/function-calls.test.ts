@@ -1,0 +1,52 @@
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { test } from 'node:test';
+import type { Counts, RequestName } from './count-calls.ts';
+
+/** About 5 % above the counts. `allCalls` has 15 %, because it changes with the releases of Node.js and Zod. */
+const budgets: Readonly<Record<RequestName, Counts & { readonly title: string }>> = {
+	get: { title: 'a GET of one row', ownCalls: 370, allCalls: 1_320, promises: 41, messages: 0 },
+	command: {
+		title: 'a command with an event and a subscriber',
+		ownCalls: 1_225,
+		allCalls: 1_850,
+		promises: 122,
+		messages: 0,
+	},
+	remoteCall: {
+		title: 'a remote query',
+		ownCalls: 575,
+		allCalls: 1_340,
+		promises: 30,
+		messages: 2,
+	},
+	awaitedOutcome: {
+		title: 'a POST that awaits the outcome of a remote command',
+		ownCalls: 2_610,
+		allCalls: 5_900,
+		promises: 267,
+		messages: 4,
+	},
+};
+
+const printed = execFileSync(
+	process.execPath,
+	['--conditions=flotilla-src', `${import.meta.dirname}/count-calls.ts`],
+	{ encoding: 'utf8' },
+);
+const counted: Readonly<Record<string, Counts>> = JSON.parse(printed);
+
+for (const [name, { title, ...budget }] of Object.entries(budgets)) {
+	test(`${title} stays within its function calls, promises and messages`, (t) => {
+		const counts = counted[name] as Counts;
+		t.diagnostic(JSON.stringify(counts));
+		assert.equal(counts.messages, budget.messages);
+		for (const kind of ['ownCalls', 'allCalls', 'promises'] as const) {
+			assert.ok(counts[kind] <= budget[kind], `${kind}: ${counts[kind]} exceeds ${budget[kind]}`);
+			assert.ok(
+				counts[kind] > budget[kind] / 2,
+				`${kind}: ${counts[kind]} is far below its budget`,
+			);
+		}
+	});
+}

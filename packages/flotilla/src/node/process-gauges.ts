@@ -1,16 +1,14 @@
-import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { getHeapStatistics } from 'node:v8';
 import type { Metrics } from '../telemetry/metrics.ts';
+import { NodeClock } from './clock.ts';
+import { LoopDelays } from './loop-delays.ts';
 
-/** How often Node.js samples the event loop. Each sample wakes an idle process. */
-const sampleMs = 50;
 /** Readers within this time share a measurement of the event loop: a shorter one is noise. */
 const windowMs = 1_000;
 
 /** Adds the use and the saturation of this process to its metrics, until the returned function is called. */
 export function observeProcess(metrics: Metrics): () => void {
-	const delays = monitorEventLoopDelay({ resolution: sampleMs });
-	delays.enable();
+	const delays = new LoopDelays(new NodeClock());
 	let before = performance.eventLoopUtilization();
 	const gauge = (name: string, help: string) => metrics.gauge(name, help, {});
 	const cpu = metrics.counter('process.cpu.time[s]', 'CPU time of all threads.', {});
@@ -33,10 +31,9 @@ export function observeProcess(metrics: Metrics): () => void {
 		if (active + idle < windowMs) return;
 		before = performance.eventLoopUtilization();
 		use.value = utilization;
-		delay.value = Math.max(0, delays.percentile(99) / 1e6 - sampleMs) / 1_000;
-		delays.reset();
+		delay.value = delays.takeP99Ms() / 1_000;
 	});
-	return () => void delays.disable();
+	return () => delays.close();
 }
 
 /** Linux reports it in a file, which a process without free descriptors cannot open. */

@@ -13,7 +13,7 @@ import { postgres } from './postgres-databases.ts';
 import { drop, freshName, open } from './testing-databases.ts';
 import { startPooler, withoutPooler } from './testing-pooler.ts';
 import { openPostgresProxy } from './testing-proxy.ts';
-import { freePort, runAsAdministrator, testServers } from './testing-server.ts';
+import { freePort, runAsAdministrator } from './testing-server.ts';
 
 const server = process.env.FLOTILLA_POSTGRES_URL ?? '';
 const skip = (server === '' && 'FLOTILLA_POSTGRES_URL is not set') || withoutPooler;
@@ -186,28 +186,52 @@ describe('PgBouncer', { skip, concurrency: true }, () => {
 		assert.deepEqual([...(await runAsAdministrator(url, state))], [...before]);
 	});
 
-	test('without listenUrl, listeners wake after a commit, and not on an idle server', async (t) => {
-		await using servers = await testServers(server);
-		if (servers === undefined) return t.skip('the server binaries are elsewhere');
-		const idle = await servers.start(['autovacuum=off']);
-		await using pooler = await startPooler(idle.url, 'pool_mode = transaction');
-		using proxy = await openPostgresProxy(pooler.url);
+	test('without listenUrl, the instances of a service get its messages, and nothing of another service', async () => {
+		await using pooler = await startPooler(server, 'pool_mode = transaction');
 		await using opened = new AsyncDisposableStack();
-		const database = await postgres({ url: proxy.url }).open('notes', { directory: '' });
-		opened.defer(() => database.close());
-		let wakeUps = 0;
-		let woken = Promise.withResolvers<void>();
-		database.onNotify(() => {
-			wakeUps++;
-			woken.resolve();
-		});
-		await woken.promise;
-		const { roundTrips } = proxy.traffic();
-		while (proxy.traffic().roundTrips < roundTrips + 4) await sleep(20);
-		assert.equal(wakeUps, 1);
-		woken = Promise.withResolvers<void>();
-		await runAsAdministrator(idle.url, 'create table other ()');
-		await woken.promise;
+		const [notes, others] = [freshName(), freshName()];
+		for (const name of [notes, others])
+			opened.defer(() => drop(server, 'schema', name.replace('-', '_')));
+		const instanceOf = async (name: string) => {
+			const databases = postgres({ url: pooler.url, layout: 'schema' });
+			const database = await databases.open(name, { directory: '' });
+			opened.defer(() => database.close());
+			await database.exclusive((session) =>
+				session.script(`create table if not exists flotilla_leases (
+					name text primary key, holder text not null, renewal bigint not null)`),
+			);
+			const heard: string[] = [];
+			let wake = (): void => {};
+			database.onNotify((message) => {
+				heard.push(message);
+				wake();
+			});
+			/** Resolves with the messages up to this one. */
+			const until = async (last: string): Promise<readonly string[]> => {
+				while (!heard.includes(last)) await new Promise<void>((resolve) => (wake = resolve));
+				return heard.splice(0);
+			};
+			assert.deepEqual(await until(''), ['']);
+			return { database, until };
+		};
+		const [one, two] = [await instanceOf(notes), await instanceOf(notes)];
+		const [other, another] = [await instanceOf(others), await instanceOf(others)];
+
+		other.database.notify('elsewhere');
+		assert.deepEqual(await another.until('elsewhere'), ['elsewhere']);
+		const messages = ["it's", 'two\nlines', 'ü'.repeat(2_000), 'last'];
+		for (const message of messages) one.database.notify(message);
+		assert.deepEqual(await two.until('last'), messages);
+		two.database.notify('reply');
+		assert.deepEqual(await one.until('reply'), ['reply']);
+
+		// The row cannot keep these.
+		for (const letter of 'abc') one.database.notify(letter.repeat(4_000));
+		assert.deepEqual(await two.until(''), ['']);
+
+		one.database.notify('leaving');
+		await one.database.close();
+		assert.deepEqual(await two.until('leaving'), ['leaving']);
 	});
 
 	test('a listenUrl through which no notification arrives is rejected', async () => {

@@ -1,6 +1,7 @@
 import { backoffMs } from '../../host/backoff.ts';
 import type { Clock, Timer } from '../../host/clock.ts';
 import { formatLimits } from '../../host/format-limits.ts';
+import type { PolledMessages } from './polled-messages.ts';
 import type { ServerConnection } from './server-connection.ts';
 
 /**
@@ -9,11 +10,13 @@ import type { ServerConnection } from './server-connection.ts';
 const AGAIN_FIRST_MS = 100;
 const AGAIN_MAX_MS = 2_000;
 
-/** Behind a pooler no messages arrive. At this interval, the listeners get an empty one if anything was committed. */
+/** Behind a pooler no notifications arrive, so the messages are read at this interval. */
 const POLL_INTERVAL_MS = 250;
 
 /** The least time between two sends. Each costs the server a transaction, and every listener a wake-up. */
 const SEND_INTERVAL_MS = 10;
+/** The same for polled messages. Each send is a durable commit, and waits for a poll anyway. */
+const POLLED_SEND_INTERVAL_MS = 50;
 
 /** Asks whether other processes listen, and their response. Listeners get neither. */
 const HELLO = '\u0001hello';
@@ -49,8 +52,12 @@ export class Notifications {
 	#sending: Promise<void> | undefined;
 	#isClosed = false;
 	#again: Timer | undefined;
-	#readCommitMark: (() => Promise<unknown>) | undefined;
-	#commitMark: unknown;
+	#isPooled = false;
+	#openPolled: (() => PolledMessages) | undefined;
+	/** Set behind a pooler. */
+	#polled: PolledMessages | undefined;
+	/** Whether a polled message could not be sent. */
+	#hasFailed = false;
 
 	/** Resolves once messages arrive. */
 	static async open(
@@ -75,7 +82,9 @@ export class Notifications {
 		}
 		const nowMs = this.#clock.monotonicMs();
 		if (nowMs - Math.max(this.#heardAtMs, this.#askedAtMs) > ASK_AFTER_MS) this.#ask();
-		if (nowMs - this.#heardAtMs <= ASK_AFTER_MS) this.#enqueue(message);
+		// A polled response takes two polls, and a message must not wait for it.
+		const isAsking = this.#polled !== undefined && nowMs - this.#askedAtMs <= RESPONSE_MS;
+		if (isAsking || nowMs - this.#heardAtMs <= ASK_AFTER_MS) this.#enqueue(message);
 		else this.#keep(message, nowMs);
 	}
 
@@ -101,7 +110,8 @@ export class Notifications {
 
 	#sendSoon(): void {
 		this.#isSending = true;
-		const delayMs = this.#sentAtMs + SEND_INTERVAL_MS - this.#clock.monotonicMs();
+		const intervalMs = this.#polled ? POLLED_SEND_INTERVAL_MS : SEND_INTERVAL_MS;
+		const delayMs = this.#sentAtMs + intervalMs - this.#clock.monotonicMs();
 		if (delayMs > 0) this.#clock.setTimer(delayMs, () => void this.#send());
 		else this.#clock.defer(() => void this.#send());
 	}
@@ -110,9 +120,10 @@ export class Notifications {
 		this.#listeners.push(listener);
 	}
 
-	/** Lets a poll skip the listeners, each of which would read its tables, while the result of `read` stays the same. */
-	pollCommits(read: () => Promise<unknown>): void {
-		this.#readCommitMark = read;
+	/** Names the way of the messages if no notification can arrive. */
+	fallBackTo(open: () => PolledMessages): void {
+		this.#openPolled = open;
+		if (this.#isPooled) this.#beginPolls();
 	}
 
 	#received(message: string): void {
@@ -127,6 +138,11 @@ export class Notifications {
 
 	#heard(message: string): void {
 		for (const listener of this.#listeners) listener(message);
+	}
+
+	/** Sends the waiting messages that need the pool of connections, before that closes. */
+	flush(): void {
+		if (this.#polled !== undefined && this.#outgoing.size > 0) void this.#send();
 	}
 
 	async close(): Promise<void> {
@@ -144,7 +160,11 @@ export class Notifications {
 		this.#outgoing.clear();
 		this.#sentAtMs = this.#clock.monotonicMs();
 		// Messages may get lost, so their receivers also poll.
-		if (messages.length > 0) this.#sending = this.#connection?.notify(messages).catch(() => {});
+		if (messages.length > 0) {
+			this.#sending = (this.#polled ?? this.#connection)?.notify(messages).catch(() => {
+				this.#hasFailed = true;
+			});
+		}
 		await this.#sending;
 		this.#isSending = false;
 		if (this.#outgoing.size > 0) this.#sendSoon();
@@ -171,12 +191,18 @@ export class Notifications {
 		}
 		if (this.#isClosed || !isListening) {
 			await connection.close();
-			this.#pollLater();
+			this.#isPooled = true;
+			if (this.#openPolled) this.#beginPolls();
 			return;
 		}
 		this.#connection = connection;
 		connection.onLost(() => this.#listenAgain(1));
 		this.#ask();
+	}
+
+	#beginPolls(): void {
+		this.#polled = this.#openPolled?.();
+		this.#pollLater();
 	}
 
 	#pollLater(): void {
@@ -185,11 +211,19 @@ export class Notifications {
 	}
 
 	async #poll(): Promise<void> {
-		const before = this.#commitMark;
-		this.#commitMark = await this.#readCommitMark?.().catch(() => undefined);
+		if (this.#listeners.length === 0) return this.#pollLater();
+		// After a failure, the next poll gets the same messages.
+		const messages = await this.#polled?.poll().catch(() => null);
 		if (this.#isClosed) return;
 		this.#pollLater();
-		if (this.#commitMark === undefined || this.#commitMark !== before) this.#heard('');
+		if (messages === null) return;
+		if (this.#hasFailed) this.#enqueue('');
+		this.#hasFailed = false;
+		for (const message of messages ?? []) this.#received(message);
+		if (messages !== undefined) return;
+		// A question of another process may be among the lost messages. This one tells it as much.
+		this.#ask();
+		this.#heard('');
 	}
 
 	#listenAgain(failures: number): void {

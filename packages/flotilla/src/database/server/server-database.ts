@@ -23,13 +23,13 @@ import { type EndOfTurn, ExternalAwaitDetector } from '../session/external-await
 import { type ConflictRetryOptions, retryOnConflict } from '../session/retry-on-conflict.ts';
 import { type RunOutcome, ScriptRun } from '../session/session-run.ts';
 import { singleStatement } from '../session/single-statement.ts';
-import { sql } from '../statements/sql.ts';
 import { ConnectionPool } from './connection-pool.ts';
 import { Contention, delayMs } from './contention.ts';
 import { GroupPolicy } from './group/group-policy.ts';
 import { GroupQueue, type GroupQueueParts } from './group/group-queue.ts';
 import { WriteHistory } from './group/write-history.ts';
 import { Notifications } from './notifications.ts';
+import { PolledMessages } from './polled-messages.ts';
 import type { ServerConnection, TransactionStart } from './server-connection.ts';
 import { ServerContinuity } from './server-continuity.ts';
 import { type ReplicaServer, ServerReplica } from './server-replica.ts';
@@ -182,7 +182,7 @@ export class ServerDatabase implements Database {
 				connectionsMax: reservedSnapshots,
 			});
 		}
-		if (dialect === 'postgres') notifications.pollCommits(() => this.#readCommitMark());
+		notifications.fallBackTo(() => new PolledMessages(this, String(options.random.next())));
 		const parts = { primary: this, connectionsMax, queuedMax, clock, detector };
 		this.#replica =
 			options.replica &&
@@ -191,13 +191,6 @@ export class ServerDatabase implements Database {
 				...parts,
 				connect: resetting(options.replica.connect, sharing),
 			});
-	}
-
-	/** Returns a value that changes with each commit of a write, in any database of the server. */
-	async #readCommitMark(): Promise<unknown> {
-		const query = sql`select txid_current_snapshot()::text as mark`;
-		const { rows } = await this.snapshot((session) => session.query(query), 'read-committed');
-		return rows[0]?.mark;
 	}
 
 	get openSession(): Database['openSession'] {
@@ -309,6 +302,7 @@ export class ServerDatabase implements Database {
 	}
 
 	async #close(): Promise<void> {
+		this.#notifications.flush();
 		if (this.#inFlight > 0) await new Promise<void>((resolve) => (this.#onIdle = resolve));
 		await Promise.all([
 			this.#pool.close(),

@@ -81,7 +81,8 @@ export interface BaseEnvironment<C, N extends Needs, U> extends EventSource<C>, 
 
 	/**
 	 * Streams the result of `work`: now, and again after each change. It runs after this service has
-	 * committed an event with the ordering key `key`, and once a second in case a change was missed.
+	 * committed an event with the ordering key `key`, and within a second after a transaction without
+	 * events or a batch of its projections. For any other change, the streams of an instance run in turn, 5 or more a second.
 	 */
 	live<T>(key: string, work: (t: Reader) => Promise<T> | T): AsyncIterable<T>;
 

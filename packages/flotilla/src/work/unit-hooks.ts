@@ -19,6 +19,8 @@ export interface UnitHook {
 	prepared?(branch: Branch, committed: () => void): void;
 	/** Called after a commit that has appended events. */
 	appended?(): void;
+	/** Called after a commit that may change what reads return, if the parts of the unit have not heard of it. */
+	changed?(): void;
 	/** Wraps each snapshot of `read`. It runs `work` by `request.take`, and may do so later, or several times. */
 	snapshot?<T>(work: (session: SqlSession) => Promise<T>, request: SnapshotRequest): Promise<T>;
 	/** Decides about the expired idempotency records that have a holder. */
@@ -39,6 +41,10 @@ export class UnitHooks {
 
 	appended(): void {
 		for (const hook of this.#hooks) hook.appended?.();
+	}
+
+	changed(): void {
+		for (const hook of this.#hooks) hook.changed?.();
 	}
 
 	/** The first hook is the outermost. */

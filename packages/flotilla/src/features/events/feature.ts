@@ -193,6 +193,7 @@ class Messaging implements FeatureInstance {
 
 	async close(): Promise<void> {
 		const senders = [...this.#emitters.values()].flatMap((one) => [
+			one,
 			one.dispatcher,
 			one.broadcaster,
 		]);

@@ -14,6 +14,14 @@ export const eventLimits = {
 	broadcastsInFlight: 10_000,
 	/** Commands with `awaitOutcome` whose live query has not begun; beyond it, that of the oldest reads once more. */
 	awaitedOutcomes: 1_024,
+	/** New events whose keys one poll reads for the live queries of a service; beyond it, all of them read again. */
+	changedKeys: 4_096,
+	/** Live queries of a service that read each second, in turn, although no change is known. */
+	quietLiveReads: 5,
+	/** The same after an event, until each has had its turn: the event may concern other keys too. */
+	busyLiveReads: 32,
+	/** Interval at which the only instance of a service polls its log, after as long without any work. */
+	idlePollIntervalMs: 10_000,
 	/** Interval at which parked keys are polled, in case an operator has retried one through another instance. */
 	parkedPollIntervalMs: 30_000,
 	/** Consecutive failures of an event after which its ordering key is parked. */

@@ -1,5 +1,7 @@
 import type { Clock } from '../../host/clock.ts';
 import type { Database } from '../../host/database.ts';
+import type { UnitHooks } from '../../work/unit-hooks.ts';
+import type { UnitOfWork } from '../../work/unit-of-work.ts';
 import { ChangeSignal } from '../events/runner/change-signal.ts';
 import type { Watcher } from '../events/runner/watcher.ts';
 
@@ -13,16 +15,22 @@ export class ProjectionMoves {
 	readonly #database: Database;
 	readonly #signal: ChangeSignal;
 	readonly #hurry: () => void;
+	readonly #hooks: UnitHooks;
 	/** Whether a read of another instance waits for the next batch. */
 	#isAwaited = false;
 	/** Whether a batch has committed since the last notification. */
 	#hasNews = false;
 
 	/** @param hurry Called when a read of any instance waits. */
-	constructor(database: Database, clock: Clock, hurry: () => void) {
+	constructor(
+		{ database, hooks }: Pick<UnitOfWork, 'database' | 'hooks'>,
+		clock: Clock,
+		hurry: () => void,
+	) {
 		this.#database = database;
 		this.#signal = new ChangeSignal(clock);
 		this.#hurry = hurry;
+		this.#hooks = hooks;
 		database.onNotify((message) => {
 			// An empty message means that any other one may have been lost.
 			if (message === messages.moved || message === '') this.wake();
@@ -47,6 +55,7 @@ export class ProjectionMoves {
 
 	/** Called after a batch of a live generation. */
 	advanced(): void {
+		this.#hooks.changed();
 		this.wake();
 		if (this.#isAwaited) this.#notify();
 		else this.#hasNews = true;
@@ -54,6 +63,7 @@ export class ProjectionMoves {
 
 	/** Called when another generation has become live. */
 	switched(): void {
+		this.#hooks.changed();
 		this.wake();
 		this.#notify();
 	}

@@ -46,7 +46,7 @@ export class ServiceProjections {
 		const store = new GenerationStore(unit.database, host.clock);
 		const sourced = withSources(service, parts);
 		const logs = new Set(sourced.flatMap(({ sources }) => sources.map(({ paced }) => paced)));
-		const moves = new ProjectionMoves(unit.database, host.clock, () => {
+		const moves = new ProjectionMoves(unit, host.clock, () => {
 			for (const log of logs) log.hurry();
 		});
 		const shared = {

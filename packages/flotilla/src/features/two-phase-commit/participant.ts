@@ -54,7 +54,10 @@ export class Participant {
 		await database.decide(transaction, outcome);
 		this.#doubts.ended(transaction);
 		const committed = this.#committed.get(transaction);
-		if (outcome === 'commit' && committed === undefined) database.notify('');
+		if (outcome === 'commit' && committed === undefined) {
+			this.#parts.unit.hooks.changed();
+			database.notify('');
+		}
 		if (outcome === 'abort') this.#committed.delete(transaction);
 		this.#announce(transaction);
 	}

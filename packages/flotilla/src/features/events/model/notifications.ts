@@ -5,6 +5,9 @@ import { formatLimits } from '../../../host/format-limits.ts';
 /** Notifies the other instances that the readers may have changed. */
 export const readersMessage = 'readers';
 
+/** Notifies the other instances of a commit without an event, which may concern any live query. */
+export const changedMessage = 'changed';
+
 /** Encodes the ordering keys that a commit has changed for other instances, as a JSON array. An empty message stands for any key. */
 export function commitMessageOf(keys: readonly string[]): string {
 	const message = JSON.stringify(keys);

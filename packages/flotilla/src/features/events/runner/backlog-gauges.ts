@@ -10,6 +10,8 @@ export class BacklogGauges {
 	readonly #gauges: Readonly<Record<'waiting' | 'age' | 'retrying' | 'failed', Gauge>>;
 	/** The time of the last count, on the monotonic clock. */
 	#countedMs: number;
+	/** The position of the reader at the last count, if that has found nothing. */
+	#emptyAt: number | undefined;
 
 	constructor(parts: ReaderParts) {
 		this.#parts = parts;
@@ -40,16 +42,20 @@ export class BacklogGauges {
 	}
 
 	/** Counts only at intervals, because counting many events is slow. */
-	async updateIfDue(progress: Progress): Promise<void> {
-		const { clock, database, subscriber, events } = this.#parts;
+	async updateIfDue(progress: Progress, mayHaveParked: boolean): Promise<void> {
+		const { clock, database, subscriber, events, claim } = this.#parts;
 		const nowMs = clock.monotonicMs();
 		if (nowMs - this.#countedMs < eventLimits.countIntervalMs) return;
 		this.#countedMs = nowMs;
+		const { position, read } = progress;
+		// Another instance may park a key without a new event.
+		const isAlone = (claim?.count ?? 1) === 1;
+		if (this.#emptyAt === read && isAlone && !mayHaveParked) return;
 		const { waiting, oldestAtMs, keys } = await database.snapshot(
-			(session) =>
-				countBacklog(session, { reader: subscriber.service, events, position: progress.position }),
+			(session) => countBacklog(session, { reader: subscriber.service, events, position }),
 			'read-committed',
 		);
+		this.#emptyAt = waiting + keys.retrying + keys.failed === 0 ? position : undefined;
 		const gauges = this.#gauges;
 		gauges.waiting.value = waiting;
 		gauges.age.value =

@@ -28,6 +28,12 @@ export class ChangeSignal {
 		}
 	}
 
+	/** Notifies the watchers of all keys, except some. */
+	wakeExcept(spared: { has(watcher: Watcher): boolean }): void {
+		for (const watchers of this.#watchers.values())
+			for (const watcher of watchers.keys()) if (!spared.has(watcher)) watcher.wake();
+	}
+
 	/** @param tenant Without one, the key of any tenant wakes the watcher. */
 	watch(key: string, tenant?: string): Watcher {
 		const watchers = this.#watchers.get(key) ?? new Map();

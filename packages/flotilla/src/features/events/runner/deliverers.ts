@@ -4,11 +4,14 @@ import { BackgroundTask } from '../../../host/background-task.ts';
 import type { Clock } from '../../../host/clock.ts';
 import type { Database } from '../../../host/database.ts';
 import { Workers } from '../../../work/workers.ts';
+import { eventLimits } from '../limits.ts';
 import type { Share } from '../model/share.ts';
 import { pollQuery } from '../store/delivery-poll.ts';
 
 /** Notifies the other instances that one has joined or left. */
 const changedMessage = 'deliverers';
+
+const quietPollsBeforeRest = eventLimits.idlePollIntervalMs / databaseLimits.pollIntervalMs;
 
 export interface DeliverersParts {
 	readonly database: Database;
@@ -34,12 +37,16 @@ export interface Poll {
  * The instances that share the delivery of a log. The order of their names gives the shares. They probe each other only
  * while a reader is behind, because otherwise it does not matter who is alive. A mistake costs only duplicate deliveries:
  * see `shares.ts`.
+ *
+ * A member that is alone knows of every commit, and one that joins announces itself. So it polls rarely while it has no work.
  */
 export class Deliverers {
 	readonly #parts: DeliverersParts;
 	readonly #workers: Workers;
 	readonly #task: BackgroundTask;
 	#last: Poll | undefined;
+	/** The consecutive polls that have found this member alone and without work. */
+	#quietPolls = 0;
 
 	constructor(parts: DeliverersParts) {
 		const { database, clock, holder, leaseMs } = parts;
@@ -47,12 +54,14 @@ export class Deliverers {
 		this.#workers = new Workers({ database, clock, group: 'delivery', id: holder, leaseMs });
 		this.#task = new BackgroundTask({
 			clock,
-			intervalMs: databaseLimits.pollIntervalMs,
+			intervalMs: eventLimits.idlePollIntervalMs,
+			retryDelayMs: databaseLimits.pollIntervalMs,
 			run: () => this.#poll(),
 			// The queues report a database that is unavailable.
 			onError: () => {},
 		});
 		database.onNotify((message) => {
+			this.expectWork();
 			if (message === changedMessage) this.#task.wake();
 		});
 	}
@@ -69,6 +78,12 @@ export class Deliverers {
 
 	start(): void {
 		this.#task.start();
+	}
+
+	/** Called when any instance may write to the log. */
+	expectWork(): void {
+		if (this.#quietPolls >= quietPollsBeforeRest) this.#task.wakeIn(databaseLimits.pollIntervalMs);
+		this.#quietPolls = 0;
 	}
 
 	/** Called when the members may have changed. */
@@ -98,6 +113,11 @@ export class Deliverers {
 			shareHead: Number(own.share_head),
 			hasPending: Number(own.has_pending) === 1,
 		};
+		const { head, hasPending } = this.#last;
+		const hasWork = Number(own.has_work) === 1 || hasPending || head !== previous?.head;
+		const isNeeded = hasWork || rows.length > 1 || Number(own.renewal) < 0;
+		this.#quietPolls = isNeeded ? 0 : this.#quietPolls + 1;
+		if (this.#quietPolls < quietPollsBeforeRest) this.#task.wakeIn(databaseLimits.pollIntervalMs);
 		onPoll(this.#last, previous);
 	}
 

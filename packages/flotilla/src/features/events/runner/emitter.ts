@@ -1,13 +1,16 @@
 import type { Context } from '../../../context/context.ts';
+import { databaseLimits } from '../../../database/limits.ts';
 import { TenantIds } from '../../../database/migrations/tenant-ids.ts';
 import type { Nesting } from '../../../database/session/savepoints.ts';
 import type { SqlSession } from '../../../host/database.ts';
 import type { Host } from '../../../host/host.ts';
+import { Throttle } from '../../../host/throttle.ts';
 import type { Telemetry } from '../../../telemetry/telemetry.ts';
 import type { TransactionPart, TransactionRun } from '../../../work/transaction-part.ts';
 import type { UnitOfWork } from '../../../work/unit-of-work.ts';
 import type { Emitting } from '../model/major-versions.ts';
 import {
+	changedMessage,
 	commitMessageOf,
 	isCommitMessage,
 	keysOf,
@@ -23,6 +26,7 @@ import { Emission, type EmissionParts } from './emission.ts';
 import type { LogDispatcher } from './log-dispatcher.ts';
 import { LogEpochs } from './log-epochs.ts';
 import { type LogHandle, LogWriter, logMember } from './log-writer.ts';
+import { OpenStreams } from './open-streams.ts';
 
 export interface EmitterParts extends Emitting {
 	readonly unit: UnitOfWork;
@@ -37,6 +41,7 @@ export class Emitter implements TransactionPart {
 	/** Signals the changed ordering keys to live queries. */
 	readonly changes: ChangeSignal;
 	readonly outcomes: AwaitedOutcomes;
+	readonly streams: OpenStreams;
 	readonly epochs: LogEpochs;
 	/** Must be set before the first transaction. */
 	dispatcher: LogDispatcher | undefined;
@@ -46,6 +51,7 @@ export class Emitter implements TransactionPart {
 	readonly #types: EmissionParts['types'];
 	readonly #mentions = new Mentions();
 	readonly #persons: TenantIds;
+	readonly #announceChange: Throttle;
 
 	constructor(parts: EmitterParts) {
 		this.#parts = parts;
@@ -54,6 +60,13 @@ export class Emitter implements TransactionPart {
 		this.changes = new ChangeSignal(parts.host.clock);
 		this.outcomes = new AwaitedOutcomes(this.changes);
 		this.epochs = new LogEpochs({ ...parts, database: parts.unit.database });
+		const { database } = parts.unit;
+		const { clock } = parts.host;
+		this.streams = new OpenStreams({ database, clock, changes: this.changes });
+		this.#announceChange = new Throttle(clock, databaseLimits.pollIntervalMs / 2, () =>
+			database.notify(changedMessage),
+		);
+		parts.unit.hooks.add({ changed: () => this.#changed() });
 		parts.unit.join(this);
 		parts.unit.database.onNotify((message) => this.#notified(message));
 	}
@@ -61,6 +74,8 @@ export class Emitter implements TransactionPart {
 	begin(context: Context, session: SqlSession, _t: unknown, nesting: Nesting): TransactionRun {
 		const { contract, host, unit } = this.#parts;
 		const { clock, random, crypto } = host;
+		// The outcome of its commit may stay unknown, and then only a poll finds its events.
+		this.dispatcher?.expectWork();
 		const emission = new Emission({
 			types: this.#types,
 			service: this.#parts,
@@ -88,6 +103,7 @@ export class Emitter implements TransactionPart {
 				this.broadcaster?.send(emission.broadcasts);
 				if (log.hasErased) unit.database.purge?.();
 				if (log.events.length > 0) this.#committed(log, wasPrepared);
+				else this.#changed();
 				this.outcomes.committed(context, log.events);
 			},
 		};
@@ -111,9 +127,21 @@ export class Emitter implements TransactionPart {
 		this.#parts.unit.database.notify(readersMessage);
 	}
 
+	/** Stops the work for live queries. */
+	close(): Promise<void> {
+		this.#announceChange.flush();
+		return this.streams.close();
+	}
+
+	#changed(): void {
+		this.dispatcher?.expectWork();
+		this.streams.anyChanged();
+		if (this.#parts.unit.database.kind !== 'embedded') this.#announceChange.request();
+	}
+
 	#committed(log: LogWriter, wasPrepared: boolean): void {
 		const keys = [...new Set(log.events.map(({ orderingKey }) => orderingKey))];
-		this.changes.changed(keys);
+		this.streams.keysChanged(keys);
 		this.#parts.unit.hooks.appended();
 		const { stored } = log;
 		const last = stored.at(-1);
@@ -126,9 +154,11 @@ export class Emitter implements TransactionPart {
 	/** Called when another process has committed events in the same database. */
 	#notified(message: string): void {
 		if (message === '' || message === readersMessage) this.dispatcher?.readersChanged();
+		if (message === changedMessage) this.streams.anyChanged();
 		if (!isCommitMessage(message)) return;
 		const keys = keysOf(message);
-		this.changes.changed(keys);
+		if (keys === undefined) this.streams.mayHaveMissed();
+		else this.streams.keysChanged(keys);
 		if (message === '') this.dispatcher?.retryParked();
 		this.dispatcher?.wake([], keys);
 	}

@@ -5,13 +5,16 @@ import { Cancellation } from '../../../context/cancellation.ts';
 import type { Context } from '../../../context/context.ts';
 import { FlotillaError } from '../../../errors/flotilla-error.ts';
 import type { Clock } from '../../../host/clock.ts';
+import type { Database } from '../../../host/database.ts';
 import type { UnitOfWork } from '../../../work/unit-of-work.ts';
 import { AwaitedOutcomes } from './awaited-outcomes.ts';
 import { ChangeSignal } from './change-signal.ts';
 import { live } from './live.ts';
+import { OpenStreams } from './open-streams.ts';
 
 /** A clock that never fires timers, so the test cannot pass by polling. */
-const stillClock: Pick<Clock, 'setTimer'> = {
+const stillClock: Pick<Clock, 'setTimer' | 'monotonicMs'> = {
+	monotonicMs: () => 0,
 	setTimer: () => ({ keepAlive: () => {}, cancel: () => {} }),
 };
 
@@ -19,9 +22,11 @@ function open<T>(read: () => Promise<T>) {
 	const signal = new ChangeSignal(stillClock as Clock);
 	const cancellation = new Cancellation();
 	const unit = { read } as unknown as UnitOfWork;
+	const parts = { database: {} as Database, clock: stillClock as Clock, changes: signal };
+	const streams = new OpenStreams(parts);
 	const values = live<T>(
 		unit,
-		{ changes: signal, outcomes: new AwaitedOutcomes(signal) },
+		{ changes: signal, outcomes: new AwaitedOutcomes(signal), streams },
 		{ cancellation } as Context,
 		'k',
 		read,

@@ -132,13 +132,20 @@ export class LogDispatcher {
 	 * @param keys The ordering keys of the commit, if they are known.
 	 */
 	wake(events: readonly StoredEvent[] = [], keys: readonly string[] = []): void {
+		this.expectWork();
 		if (this.#isReplicated) this.numberSoon();
 		else this.#offer(events, keys);
+	}
+
+	/** Called when this instance may write to the log. */
+	expectWork(): void {
+		this.#deliverers?.expectWork();
 	}
 
 	/** Called when events may have been committed without positions. */
 	numberSoon(): void {
 		this.#hasPending = true;
+		this.expectWork();
 		if (this.#parts.database.kind !== 'embedded') this.#numbering.wake();
 		else this.#offer([]);
 	}

@@ -127,7 +127,7 @@ export class ReaderQueue {
 		}
 		for (const row of await this.#parked.poll(this.#queues)) await this.#resume(row);
 		await this.#readLog();
-		await this.#gauges.updateIfDue(this.#cursor.progress);
+		await this.#gauges.updateIfDue(this.#cursor.progress, this.mayHaveParked);
 		if (this.#cursor.isDue) await this.#cursor.save();
 		this.#task.wakeIn(this.#idleMs());
 	}

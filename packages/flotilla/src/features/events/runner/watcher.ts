@@ -6,6 +6,7 @@ export class Watcher {
 	readonly #clock: Clock;
 	readonly #close: () => void;
 	#changed = false;
+	#isWoken = false;
 	#wake: (() => void) | undefined;
 
 	constructor(clock: Clock, close: () => void = () => {}) {
@@ -15,31 +16,40 @@ export class Watcher {
 
 	wake(): void {
 		this.#changed = true;
+		this.nudge();
+	}
+
+	/** Ends a wait although no change is known. */
+	nudge(): void {
+		this.#isWoken = true;
 		this.#wake?.();
 	}
 
-	/** Resolves after the next change, after `timeoutMs`, or when cancelled. */
-	wait(timeoutMs: number, cancellation: Cancellation | undefined): Promise<void> {
+	/** Resolves with `true` after the next change. Otherwise after a nudge, after `timeoutMs`, which may be `Infinity`, or when cancelled. */
+	wait(timeoutMs: number, cancellation: Cancellation | undefined): Promise<boolean> {
 		return this.#wait(timeoutMs, { cancellation, keepsAlive: true });
 	}
 
 	/** Like `wait`, for work in the background: it does not keep the process alive. */
-	idle(timeoutMs: number): Promise<void> {
+	idle(timeoutMs: number): Promise<boolean> {
 		return this.#wait(timeoutMs, { cancellation: undefined, keepsAlive: false });
 	}
 
 	async #wait(
 		timeoutMs: number,
 		{ cancellation, keepsAlive }: { cancellation: Cancellation | undefined; keepsAlive: boolean },
-	): Promise<void> {
-		if (!this.#changed && cancellation?.reason === undefined) {
+	): Promise<boolean> {
+		if (!this.#isWoken && cancellation?.reason === undefined) {
 			await new Promise<void>((resolve) => {
-				const timer = this.#clock.setTimer(timeoutMs, () => this.#wake?.());
-				timer.keepAlive(keepsAlive);
+				const timer =
+					timeoutMs === Infinity
+						? undefined
+						: this.#clock.setTimer(timeoutMs, () => this.#wake?.());
+				timer?.keepAlive(keepsAlive);
 				// V8 would create it in the old generation if it were assigned directly.
 				const wake = (): void => {
 					this.#wake = undefined;
-					timer.cancel();
+					timer?.cancel();
 					cancellation?.unsubscribe(wake);
 					resolve();
 				};
@@ -47,7 +57,10 @@ export class Watcher {
 				cancellation?.subscribe(wake);
 			});
 		}
+		const hasChanged = this.#changed;
 		this.#changed = false;
+		this.#isWoken = false;
+		return hasChanged;
 	}
 
 	close(): void {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { app, type Consistency, contract, service } from 'flotilla';
+import { app, type Consistency, contract, service, stream } from 'flotilla';
 import { type Operation, Seen } from 'flotilla/internal';
 import { run } from 'flotilla/run';
 import connect from 'postgres';
@@ -16,12 +16,21 @@ const skip = server === undefined && 'FLOTILLA_POSTGRES_URL is not set';
 const Count = z.object({ notes: z.int(), standby: z.boolean() });
 const Notes = contract('notes', {
 	version: 1,
-	queries: { count: { output: z.string(), auth: 'public', timeoutMs: 60_000 } },
+	queries: {
+		count: { output: z.string(), auth: 'public', timeoutMs: 60_000 },
+		watch: { output: stream(z.int()), auth: 'public' },
+	},
 	commands: { add: { auth: 'public', timeoutMs: 60_000 } },
 });
 const migrations = [{ name: '0001', sql: 'create table notes (id bigint)' }];
-const notes = service(Notes, { migrations }, ({ tx, read }) => ({
+let liveReads = 0;
+const notes = service(Notes, { migrations }, ({ tx, read, live }) => ({
 	queries: {
+		watch: () =>
+			live('all', async (t) => {
+				liveReads++;
+				return (await t.all(z.object({ id: z.int() }))`select id from notes`).length;
+			}),
 		count: async () => {
 			const row = await read(
 				(t) => t.one(Count)`select count(*) as notes, pg_is_in_recovery() as standby from notes`,
@@ -107,6 +116,33 @@ test(
 		await admin`select pg_terminate_backend(pid) from pg_stat_activity where application_name like 'flotilla%'`;
 		await all.standby.kill();
 		assert.equal(await count('eventual'), '1 from the primary');
+	},
+);
+
+test(
+	'streams that have read a standby too early read until it has the change',
+	options,
+	async (t) => {
+		await using servers = await testServers(server as string);
+		if (servers === undefined) return t.skip('the server binaries are not on this machine');
+		await using all = await replicatedNotes(servers, t.signal);
+		await all.admin`select pg_wal_replay_resume()`;
+		assert.equal(await all.fromStandby('eventual'), 0);
+		await all.pause();
+		await all.call('add', {});
+		const streams = Array.from({ length: 100 }, () =>
+			all.fleet.client(Notes).watch(undefined, { consistency: 'eventual' })[Symbol.asyncIterator](),
+		);
+		for (const one of streams) await one.next();
+		const changes = streams.map((one) => one.next());
+		// Each reads at its start and after the first poll of the log. Their turns alone add 5 reads a second.
+		for (let polls = 0; liveReads < 3 * streams.length; polls++) {
+			assert.ok(polls < 500, `${liveReads} reads`);
+			await sleep(20);
+		}
+		await all.admin`select pg_wal_replay_resume()`;
+		for (const { value } of await Promise.all(changes)) assert.equal(value, 1);
+		await Promise.all(streams.map((one) => one.return?.()));
 	},
 );
 

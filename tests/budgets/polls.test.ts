@@ -1,4 +1,4 @@
-// What open streams and idle processes cost, and that they still notice changes. All times are virtual.
+// Open streams and idle processes cost little, and still notice changes. All times are virtual.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { simulate, type World } from '@flotilla/simulator';

@@ -12,6 +12,8 @@ const AGAIN_MAX_MS = 2_000;
 
 /** Behind a pooler no notifications arrive, so the messages are read at this interval. */
 const POLL_INTERVAL_MS = 250;
+/** The same while nobody has responded to this process. It then waits only for the question of a new one. */
+const ALONE_POLL_INTERVAL_MS = 1_000;
 
 /** The least time between two sends. Each costs the server a transaction, and every listener a wake-up. */
 const SEND_INTERVAL_MS = 10;
@@ -207,7 +209,11 @@ export class Notifications {
 
 	#pollLater(): void {
 		if (this.#isClosed) return;
-		this.#again = this.#clock.setTimer(POLL_INTERVAL_MS, () => void this.#poll());
+		// The other process may itself have seemed alone.
+		const dueMs = this.#askedAtMs + ALONE_POLL_INTERVAL_MS + RESPONSE_MS;
+		const isAlone = this.#heardAtMs < this.#askedAtMs && this.#clock.monotonicMs() > dueMs;
+		const delayMs = isAlone ? ALONE_POLL_INTERVAL_MS : POLL_INTERVAL_MS;
+		this.#again = this.#clock.setTimer(delayMs, () => void this.#poll());
 	}
 
 	async #poll(): Promise<void> {

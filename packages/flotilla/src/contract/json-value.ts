@@ -42,27 +42,26 @@ export function textProblem(text: string): string | undefined {
  * anything else that the text changes or omits.
  */
 export function isExactJson(value: unknown, depth = 0): boolean {
-	switch (typeof value) {
-		case 'string':
-			return textProblem(value) === undefined;
-		case 'boolean':
-			return true;
-		case 'number':
-			return Number.isFinite(value) && !Object.is(value, -0);
-		case 'object': {
-			if (value === null) return true;
-			if (depth > jsonDepth) return false;
-			if (Array.isArray(value)) return isExactArray(value, depth + 1);
-			if (Object.getPrototypeOf(value) !== Object.prototype) return false;
-			for (const key in value) {
-				if (key === '__proto__') return false;
-				if (!isExactJson((value as Record<string, unknown>)[key], depth + 1)) return false;
-			}
-			return true;
-		}
-		default:
-			return false;
+	return typeof value === 'object' && value !== null
+		? isExactComposite(value, depth)
+		: isExactScalar(value);
+}
+
+function isExactScalar(value: unknown): boolean {
+	if (typeof value === 'string') return textProblem(value) === undefined;
+	if (typeof value === 'number') return Number.isFinite(value) && !Object.is(value, -0);
+	return typeof value === 'boolean' || value === null;
+}
+
+function isExactComposite(value: object, depth: number): boolean {
+	if (depth > jsonDepth) return false;
+	if (Array.isArray(value)) return isExactArray(value, depth + 1);
+	if (Object.getPrototypeOf(value) !== Object.prototype) return false;
+	for (const key in value) {
+		if (key === '__proto__') return false;
+		if (!isExactJson((value as Record<string, unknown>)[key], depth + 1)) return false;
 	}
+	return true;
 }
 
 function isExactArray(values: readonly unknown[], depth: number): boolean {

@@ -1,5 +1,6 @@
 import type { StandardJSONSchemaV1, StandardSchemaV1 } from '@standard-schema/spec';
 import { copyJson, isExactJson, issuePath, NotJson } from './json-value.ts';
+import { validatorOf } from './validator.ts';
 import { copiesObjects } from './zod-schema.ts';
 
 /**
@@ -47,7 +48,8 @@ export interface WireSchema {
  */
 export function wireSchema(schema: Schema): WireSchema {
 	const json = jsonSchemaOf(schema);
-	const { validate, vendor } = schema['~standard'];
+	const { vendor } = schema['~standard'];
+	const validate = validatorOf(schema);
 	const text = JSON.stringify(json);
 	// In place of an absent field such as `valueOf`, a validator would find the member that objects inherit.
 	const isBare = RegExp(`"(${Object.getOwnPropertyNames(Object.prototype).join('|')})":`).test(

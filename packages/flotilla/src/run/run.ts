@@ -1,3 +1,4 @@
+import { setSchemaCompiler } from '../contract/validator.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import { nearest } from '../errors/nearest.ts';
 import { checkLaneOverrides } from '../features/jobs/model/lane-overrides.ts';
@@ -58,6 +59,9 @@ async function start(
 		host,
 	);
 	const { networking, migrating, admitting, external } = modules;
+	// Code takes no time in a simulation.
+	if (host.clock.idleMs !== undefined && usesZod(app))
+		setSchemaCompiler((await import('../node/zod-compiler.ts')).compileZod);
 	const secrets = secretFiles ?? options;
 	const { policies = {}, middleware } = options;
 	const [group, engine] = isDatabaseGroup(options.databases)
@@ -202,6 +206,14 @@ export async function checkData(
 	const host = nodeHost();
 	const storage = await Storage.find(app, { ...options, services: app.services, host });
 	if (options.databases === undefined) await storage.checkFiles(host.databases);
+}
+
+/** An app with another library of schemas does not load zod. */
+function usesZod(app: App): boolean {
+	return contractsOf(app)
+		.flatMap(({ operations }) => [...operations.values()])
+		.flatMap(({ input, output }) => [input, output])
+		.some((wire) => wire?.schema['~standard'].vendor === 'zod');
 }
 
 async function checked(app: App, options: Omit<RunOptions, 'dataDir'>, host: Host) {

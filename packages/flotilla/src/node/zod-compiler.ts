@@ -1,0 +1,92 @@
+import * as zod from 'zod/v4/core';
+import type { Schema } from '../contract/schema.ts';
+import type { Validate } from '../contract/validator.ts';
+import { innerSchemasOf, type ZodSchema } from '../contract/zod-schema.ts';
+
+/**
+ * Compiles a schema with zod's own compiler. The compiled parser only accepts: the schema itself gets each value that it
+ * does not accept, and so reports all issues. Returns `undefined` if anybody could notice that second run, or a difference.
+ */
+export function compileZod(schema: Schema): Validate | undefined {
+	const { validate } = schema['~standard'];
+	if (zod.config().jitless || originalOf(schema)?.['~standard'].validate !== validate)
+		return undefined;
+	const parts = new Set<unknown>([schema]);
+	for (const part of parts) {
+		if (!isOfOurVersion(part as zod.$ZodType) || !isPure(part as zod.$ZodType)) return undefined;
+		for (const inner of innerSchemasOf(part as ZodSchema)) parts.add(inner);
+	}
+	try {
+		const parse = zod.compileFn(schema as zod.$ZodType);
+		return (given) => {
+			const value = parse(given);
+			return value === zod.INVALID ? validate(given) : { value };
+		};
+	} catch {
+		// It is recursive, or the process generates no code.
+		return undefined;
+	}
+}
+
+/** The schema of zod behind a wrapper, which may have a validator of its own. */
+function originalOf(schema: Schema | null): Schema | undefined {
+	if (schema === null) return undefined;
+	return Object.hasOwn(schema, '_zod') ? schema : originalOf(Object.getPrototypeOf(schema));
+}
+
+/** The compiler has the rules of its own version, and those change: how the length of a string counts, for example. */
+function isOfOurVersion({ _zod }: zod.$ZodType): boolean {
+	return JSON.stringify(_zod?.version) === JSON.stringify(zod.version);
+}
+
+const pureTypes: ReadonlySet<string> = new Set([
+	...[
+		'string',
+		'number',
+		'boolean',
+		'bigint',
+		'date',
+		'null',
+		'undefined',
+		'any',
+		'unknown',
+		'never',
+	],
+	...[
+		'literal',
+		'enum',
+		'template_literal',
+		'object',
+		'array',
+		'tuple',
+		'record',
+		'union',
+		'intersection',
+	],
+	...['optional', 'nullable', 'nonoptional', 'readonly', 'default', 'prefault', 'pipe'],
+]);
+
+const pureChecks: ReadonlySet<string> = new Set([
+	...['greater_than', 'less_than', 'multiple_of', 'number_format', 'bigint_format'],
+	...['min_length', 'max_length', 'length_equals', 'string_format'],
+]);
+
+const pureOverwrites: ReadonlySet<unknown> = new Set(
+	[zod._trim(), zod._toLowerCase(), zod._toUpperCase()].map(({ _zod }) => _zod.def.tx),
+);
+
+/** Whether a schema, apart from those in it, calls no function of its author. An unknown kind counts as one that does. */
+function isPure({ _zod: { def } }: zod.$ZodType): boolean {
+	if (!pureTypes.has(def.type) || 'transform' in def || hasPredicate(def)) return false;
+	const getDefault = Object.getOwnPropertyDescriptor(def, 'defaultValue')?.get;
+	if (getDefault !== undefined && zod.util.DEFAULT_FN in getDefault) return false;
+	return (def.checks ?? []).every(({ _zod: { def: check } }) =>
+		'tx' in check
+			? pureOverwrites.has(check.tx)
+			: pureChecks.has(check.check) && !hasPredicate(check),
+	);
+}
+
+function hasPredicate(definition: object): boolean {
+	return 'fn' in definition && !(zod.util.PATTERN_FN in (definition.fn as object));
+}

@@ -80,6 +80,7 @@ export {
 	roundingProblem,
 } from './database/rows/exact-numbers.ts';
 export { dateOf, textOfDate } from './database/rows/postgres-times.ts';
+export { rowObjects } from './database/rows/row-objects.ts';
 export {
 	connectionShortage,
 	connectionsPerService,

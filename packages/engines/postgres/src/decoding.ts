@@ -1,6 +1,6 @@
 import { FlotillaError } from 'flotilla';
 import type { SqlRow, TextKind, TypedText } from 'flotilla/engine';
-import { exactNumber, typedText } from 'flotilla/internal';
+import { exactNumber, rowObjects, typedText } from 'flotilla/internal';
 import { parse } from 'postgres-array';
 import { BOX_ARRAY, elementTypes, textTypes, types } from './type-ids.ts';
 
@@ -27,46 +27,70 @@ export interface Decoding {
  */
 export function decodeRows(rows: readonly ResultFields[], decoding: Decoding): readonly SqlRow[] {
 	const { columns, hasSchema } = decoding;
-	return rows.map((fields) => {
-		const row: Record<string, unknown> = {};
-		for (let position = 0; position < columns.length; position++) {
-			const { name } = columns[position] as ResultColumn;
-			const text = fields[position] ?? null;
-			if (hasSchema && Object.hasOwn(row, name)) row[name] = typedText('ambiguous', '');
-			else row[name] = text === null ? null : decodeField(text, position, decoding);
-		}
-		return row;
-	});
+	const fields = columns.map(({ name, dataTypeID: type }, from) => ({
+		name,
+		from,
+		convert: isText(type) ? undefined : (plainDecoders.get(type) ?? decoderOf(from, decoding)),
+	}));
+	const objects = rowObjects(rows, fields);
+	if (hasSchema && Object.keys(objects[0] ?? {}).length < columns.length)
+		markAmbiguous(objects, columns);
+	return objects;
 }
 
-function decodeField(text: string, position: number, decoding: Decoding): unknown {
-	const { name, dataTypeID } = decoding.columns[position] as ResultColumn;
-	const plain = decodePlain(text, dataTypeID);
-	if (plain !== undefined) return plain;
-	const isAverage =
-		dataTypeID === types.numeric && decoding.quotients.has(position) && hasDigitsOfQuotient(text);
-	const typed = isAverage ? typedText('average', text) : typedOf(text, dataTypeID);
-	return decoding.hasSchema ? typed : withoutSchema(name, typed);
-}
-
-/** Decodes a value that is the same for every schema; `undefined` for others. */
-function decodePlain(text: string, type: number | undefined): unknown {
-	switch (type) {
-		case types.boolean:
-			return text === 't';
-		case types.bytea:
-			return decodeBytes(text);
-		case types.smallint:
-		case types.integer:
-		case types.oid:
-		case types.real:
-		case types.double:
-			return Number(text);
-		case types.bigint:
-			return Number.isSafeInteger(Number(text)) ? Number(text) : undefined;
-		default:
-			return textTypes.has(type) || type === types.uuid ? text : undefined;
+function markAmbiguous(
+	rows: readonly Record<string, unknown>[],
+	columns: Decoding['columns'],
+): void {
+	const names = columns.map(({ name }) => name);
+	for (const name of names.filter((one, position) => names.indexOf(one) < position)) {
+		for (const row of rows) row[name] = typedText('ambiguous', '');
 	}
+}
+
+type Decode = (text: string) => unknown;
+
+/** For the types whose values are the same for every schema. */
+const plainDecoders: ReadonlyMap<number | undefined, Decode> = new Map<number, Decode>([
+	[types.boolean, (text) => text === 't'],
+	[types.bytea, decodeBytes],
+	[types.smallint, decodeInteger],
+	[types.integer, decodeInteger],
+	[types.oid, decodeInteger],
+	[types.real, Number],
+	[types.double, Number],
+]);
+
+function isText(type: number | undefined): boolean {
+	return textTypes.has(type) || type === types.uuid;
+}
+
+/** Plans a column whose values may depend on the schema. */
+function decoderOf(position: number, { columns, quotients, hasSchema }: Decoding): Decode {
+	const { name, dataTypeID: type } = columns[position] as ResultColumn;
+	const isQuotient = type === types.numeric && quotients.has(position);
+	const decode: Decode = (text) => {
+		const isAverage = isQuotient && hasDigitsOfQuotient(text);
+		const typed = isAverage ? typedText('average', text) : typedOf(text, type);
+		return hasSchema ? typed : withoutSchema(name, typed);
+	};
+	return type === types.bigint ? (text) => decodeInteger(text) ?? decode(text) : decode;
+}
+
+function decodeElement(text: string, type: number | undefined): unknown {
+	if (isText(type)) return text;
+	const decode = type === types.bigint ? decodeInteger : plainDecoders.get(type);
+	return decode?.(text) ?? typedOf(text, type);
+}
+
+/** Returns `undefined` beyond 2^53 - 1. It is several times as fast as `Number`, which must expect any notation. */
+function decodeInteger(text: string): number | undefined {
+	const isNegative = text.charCodeAt(0) === 0x2d;
+	let value = 0;
+	for (let at = isNegative ? 1 : 0; at < text.length; at++)
+		value = value * 10 + (text.charCodeAt(at) - 0x30);
+	if (value > Number.MAX_SAFE_INTEGER) return undefined;
+	return isNegative ? -value : value;
 }
 
 const kinds: ReadonlyMap<number | undefined, TextKind> = new Map([
@@ -87,8 +111,7 @@ function typedOf(text: string, type: number | undefined): TypedText {
 	const kind = kinds.get(type);
 	if (kind !== undefined) return typedText(kind, text);
 	const elementType = elementTypes.get(type);
-	const elements = () =>
-		parse(text, (one) => decodePlain(one, elementType) ?? typedOf(one, elementType));
+	const elements = () => parse(text, (one) => decodeElement(one, elementType));
 	if (elementType !== undefined) return typedText('array', text, elements);
 	return typedText('other', text, type !== BOX_ARRAY && ARRAY.test(text) ? elements : undefined);
 }

@@ -91,13 +91,19 @@ function encode(value: Parameter, type: number | undefined): string | null {
 	return changes(text.trim()) ? `${text} (this type cannot hold it exactly)` : text;
 }
 
+const NEEDS_ESCAPE = /["\\]/;
+
 function arrayLiteral(values: readonly Parameter[], elementType: number | undefined): string {
 	// A form feed is a blank in an array but not in JSON, so a domain over `jsonb` does not take this for an object.
 	if (values.length === 0 && elementType === undefined) return '{\f}';
+	const isAlwaysExact = !wouldChange.has(elementType);
 	const elements = values.map((value) => {
 		if (value === null) return 'NULL';
+		// No numeral has a character that needs quotes.
+		if (typeof value === 'number' && isAlwaysExact) return value;
 		if (Array.isArray(value)) return arrayLiteral(value, elementType);
-		return `"${encode(value, elementType)?.replaceAll(/["\\]/g, '\\$&')}"`;
+		const text = encode(value, elementType) as string;
+		return `"${NEEDS_ESCAPE.test(text) ? text.replaceAll(/["\\]/g, '\\$&') : text}"`;
 	});
 	return `{${elements.join(',')}}`;
 }

@@ -15,6 +15,10 @@ export const databaseLimits = {
 	transactionsPerCommit: 256,
 	/** Bytes of items, such as messages, that the platform puts into one transaction or one statement. A larger item is alone. */
 	batchBytes: 1_048_576,
+	/** Rows of a result from which a generated function converts them. A general loop converts fewer. */
+	rowsForBuilder: 32,
+	/** Such functions in a process, one for each list of columns. A further one replaces the oldest. */
+	rowBuilders: 500,
 	/** Snapshots of one SQLite database that run before other queued work. */
 	snapshotsPerTurn: 256,
 	/** Turns of the event loop that a growing batch of SQLite transactions or snapshots may wait. More gain little. */

@@ -30,7 +30,7 @@ export function typedText(
 	text: string,
 	elements?: TypedText['elements'],
 ): TypedText {
-	return { [brand]: true, kind, text, elements };
+	return { kind, text, elements, [brand]: true };
 }
 
 /** Whether the value of a column is a `TypedText`. */

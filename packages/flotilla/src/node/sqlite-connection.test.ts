@@ -6,6 +6,24 @@ import { test } from 'node:test';
 import type { SqliteConnection } from '../database/sqlite/sqlite-connection.ts';
 import { openSqliteReader, openSqliteWriter } from './sqlite-connection.ts';
 
+test('a large result has the columns that its table has now', () => {
+	const connection = openSqliteWriter(':memory:');
+	connection.exec(`create table t (a, b);
+		insert into t with recursive n (i) as (select 1 union all select i + 1 from n where i < 50) select i, -i from n`);
+	const statement = connection.prepare('select * from t');
+	const first = () => ({ ...statement.all([], 'typed')[0] });
+	assert.deepEqual(
+		[first(), first()],
+		[
+			{ a: 1, b: -1 },
+			{ a: 1, b: -1 },
+		],
+	);
+	connection.exec('alter table t drop column a');
+	assert.deepEqual(first(), { b: -1 });
+	connection.close();
+});
+
 test('a connection is durable, checks foreign keys, and trusts nothing in the file', () => {
 	const directory = mkdtempSync(join(tmpdir(), 'flotilla-connection-'));
 	const path = join(directory, 'test.sqlite');

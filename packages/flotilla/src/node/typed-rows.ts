@@ -1,4 +1,6 @@
 import type { StatementSync } from 'node:sqlite';
+import { databaseLimits } from '../database/limits.ts';
+import { rowObjects } from '../database/rows/row-objects.ts';
 import type { SqliteValue } from '../database/sqlite/sqlite-connection.ts';
 import type { SqlRow } from '../host/database.ts';
 import { typedText } from '../host/typed-text.ts';
@@ -14,10 +16,13 @@ export function typedRows(statement: StatementSync): (values: readonly SqliteVal
 	const ambiguous = names.filter((name, index) => names.indexOf(name) < index);
 	const json = columns.filter(({ type }) => /^jsonb?$/i.test(type ?? '')).map(({ name }) => name);
 	const isRepeatable = firstWordOf(codeOf(statement.sourceSQL, 'sqlite')) === 'select';
+	let wasLarge = false;
 	return (values) => {
 		const rows =
-			(isRepeatable && withNumbers(statement, values)) ||
+			(isRepeatable && withNumbers(statement, values, wasLarge)) ||
 			withLargeIntegers(statement, values, json);
+		wasLarge = rows.length >= databaseLimits.rowsForBuilder;
+		if (json.length + ambiguous.length === 0) return rows;
 		for (const row of rows) {
 			for (const name of json) {
 				const text = row[name];
@@ -31,18 +36,33 @@ export function typedRows(statement: StatementSync): (values: readonly SqliteVal
 
 /** Runs a statement of a query library. See `SqlStatement.isRaw`. */
 export function rawRows(statement: StatementSync, values: readonly SqliteValue[]): SqlRow[] {
+	return asArrays(statement, () => withLargeIntegers(statement, values, []));
+}
+
+function asArrays(statement: StatementSync, run: () => Row[]): Row[] {
 	statement.setReturnArrays(true);
 	try {
-		return withLargeIntegers(statement, values, []);
+		return run();
 	} finally {
 		statement.setReturnArrays(false);
 	}
 }
 
 /** The fast way; `undefined` if an integer is beyond 2^53 - 1. */
-function withNumbers(statement: StatementSync, values: readonly SqliteValue[]): Row[] | undefined {
+function withNumbers(
+	statement: StatementSync,
+	values: readonly SqliteValue[],
+	isLarge: boolean,
+): Row[] | undefined {
 	try {
-		return statement.all(...values);
+		if (!isLarge) return statement.all(...values);
+		// The driver takes twice as long for an object as for an array.
+		const rows = asArrays(statement, () => statement.all(...values));
+		// Only now: a change of the schema prepares the statement again, perhaps with other columns.
+		return rowObjects(
+			rows,
+			statement.columns().map(({ name }, from) => ({ name, from })),
+		);
 	} catch (error) {
 		if ((error as NodeJS.ErrnoException).code === 'ERR_OUT_OF_RANGE') return undefined;
 		throw error;

@@ -1,7 +1,7 @@
 import type { QueryResult } from 'flotilla';
 import { describe } from 'flotilla/internal';
 import pg from 'pg';
-import { rowsByName } from '../rows.ts';
+import { parseRows, rowsByName } from '../rows.ts';
 
 /** A statement, as `pg` takes it. */
 export interface PgQueryConfig {
@@ -32,17 +32,19 @@ export function pgResult<Row>(config: PgQueryConfig, result: QueryResult): PgRes
 		format: 'text' as const,
 	}));
 	const parsers = fields.map(({ dataTypeID }) => types.getTypeParser(dataTypeID, 'text'));
-	const rows = result.rows.map((row) =>
-		parsers.map((parse, at) => (row[at] === null ? null : parse(row[at]))),
-	);
+	const count = result.rows.length;
+	const rows =
+		rowMode === 'array'
+			? parseRows(result.rows, parsers)
+			: rowsByName(columns, result.rows, parsers);
 	return {
 		get command() {
 			return commandOf(text, result);
 		},
 		get rowCount() {
-			return columns.length > 0 ? rows.length : result.changes;
+			return columns.length > 0 ? count : result.changes;
 		},
-		rows: (rowMode === 'array' ? rows : rowsByName(columns, rows)) as Row[],
+		rows: rows as Row[],
 		fields,
 	};
 }

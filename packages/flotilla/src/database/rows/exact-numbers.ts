@@ -17,12 +17,16 @@ function normalized(text: string): string {
 	return `${sign}0.${digits.slice(0, length)}e${digits.length - fraction.length + Number(exponent)}`;
 }
 
+/** A number holds every decimal of at most 15 digits. */
+const SHORT_DECIMAL = /^-?(?=.{1,15}$)\d+(?:\.\d+)?$/;
+
 /**
  * Converts a decimal to the number that prints as the same value; `undefined` if there is none. Integers beyond
  * 2^53 - 1 have none, because arithmetic on them is not exact.
  */
 export function exactNumber(text: string): number | undefined {
 	const value = Number(text);
+	if (SHORT_DECIMAL.test(text)) return value;
 	if (Number.isInteger(value) && !Number.isSafeInteger(value)) return undefined;
 	return isSameDecimal(text, String(value)) ? value : undefined;
 }

@@ -3,6 +3,11 @@ import type { TimeKind } from '../../host/typed-text.ts';
 const TIME =
 	/^(\d{4,})-(\d\d)-(\d\d)(?: (\d\d):(\d\d):(\d\d)(?:\.(\d+))?(?:([+-])(\d\d)(?::(\d\d))?(?::(\d\d))?)?)?( BC)?$/;
 
+/** A time in UTC or without a zone, in the years 1 to 9999. ISO 8601 has the same digits. */
+const USUAL_TIME = /^\d{4}-\d\d-\d\d \d\d:\d\d:\d\d(?:\.\d{1,6})?(?:\+00)?$/;
+
+const CYCLE_MS = 146_097 * 86_400_000;
+
 /** A `Date` that came from the server remembers what it cannot show, so that it finds its row again as a parameter. */
 const microseconds: unique symbol = Symbol.for('flotilla.microseconds');
 
@@ -15,17 +20,21 @@ interface ServerDate extends Date {
  * Returns `undefined` for `infinity`, and beyond the range of `Date`.
  */
 export function dateOf(text: string): Date | undefined {
-	const [, year, month, day, hours, minutes, seconds, fraction = '', sign, ...rest] =
-		TIME.exec(text) ?? [];
-	const [offsetHours, offsetMinutes, offsetSeconds, isBc] = rest;
-	const offset = secondsOf(offsetHours, offsetMinutes, offsetSeconds) * (sign === '-' ? -1 : 1);
-	const digits = fraction.padEnd(6, '0');
-	const date = new Date(0);
-	date.setUTCFullYear(isBc ? 1 - Number(year) : Number(year), Number(month) - 1, Number(day));
-	date.setUTCSeconds(secondsOf(hours, minutes, seconds) - offset, Number(digits.slice(0, 3)));
+	const match = TIME.exec(text);
+	if (match === null) return undefined;
+	const offset = secondsOf(match[9], match[10], match[11]) * (match[8] === '-' ? -1 : 1);
+	const year = match[12] === undefined ? Number(match[1]) : 1 - Number(match[1]);
+	// `Date.UTC` takes the years 0 to 99 for 1900 to 1999. The calendar repeats after 400 years.
+	const cycles = year >= 0 && year < 100 ? 1 : 0;
+	const dayMs =
+		Date.UTC(year + 400 * cycles, Number(match[2]) - 1, Number(match[3])) - cycles * CYCLE_MS;
+	const micros = Number((match[7] ?? '').padEnd(6, '0').slice(0, 6));
+	const ofMs =
+		dayMs + (secondsOf(match[4], match[5], match[6]) - offset) * 1_000 + Math.floor(micros / 1_000);
+	const date = new Date(ofMs);
 	if (Number.isNaN(date.getTime())) return undefined;
-	if (digits.endsWith('000')) return date;
-	const value = { ofMs: date.getTime(), digits: digits.slice(3) };
+	if (micros % 1_000 === 0) return date;
+	const value = { ofMs, digits: String(micros % 1_000).padStart(3, '0') };
 	return Object.defineProperty(date, microseconds, { value });
 }
 
@@ -45,7 +54,13 @@ export function textOfDate(date: ServerDate): string {
 
 /** Converts a time to ISO 8601, with all its digits. Only a `timestamptz` has a zone, which is UTC. */
 export function isoTime(kind: TimeKind, text: string): string {
-	const date = kind === 'date' ? undefined : dateOf(text);
+	if (kind === 'date') return text;
+	if (USUAL_TIME.test(text)) {
+		const digits = text.slice(20, text.endsWith('+00') ? -3 : undefined);
+		const fraction = digits.padEnd(digits.length > 3 ? 6 : 3, '0');
+		return `${text.slice(0, 10)}T${text.slice(11, 19)}.${fraction}${kind === 'timestamptz' ? 'Z' : ''}`;
+	}
+	const date = dateOf(text);
 	if (date === undefined) return text;
 	return kind === 'timestamptz' ? textOfDate(date) : textOfDate(date).replace('Z', '');
 }

@@ -3,7 +3,8 @@ import { test } from 'node:test';
 import * as fc from 'fast-check';
 import { z } from 'zod';
 import { isFlotillaError } from '../../errors/flotilla-error.ts';
-import { decodeRow } from './row-decoding.ts';
+import { typedText } from '../../host/typed-text.ts';
+import { decodeRow, decodeRows } from './row-decoding.ts';
 
 const invalid = (pattern: RegExp) => (error: unknown) =>
 	isFlotillaError(error, 'FLOTILLA_ROW_INVALID') && pattern.test(error.message);
@@ -13,6 +14,40 @@ test('columns in snake case are properties in camel case, and either spelling is
 	const expected = { createdAtMs: 5, id: 'a' };
 	assert.deepEqual(decodeRow(schema, { created_at_ms: 5, id: 'a' }), expected);
 	assert.deepEqual(decodeRow(schema, { createdAtMs: 5, id: 'a' }), expected);
+});
+
+test('the rows of a large result are decoded as each would be alone', async () => {
+	const schema = z.object({
+		createdAt: z.date().optional(),
+		isPaid: z.boolean(),
+		total: z.union([z.number(), z.string()]).nullable(),
+		tags: z.array(z.string()).default([]),
+	});
+	const rows = fc.record({
+		tags: fc.constantFrom(null, '["ä"]', typedText('json', '[]'), typedText('json', 'null')),
+		is_paid: fc.constantFrom(0, 1, true),
+		other: fc.constant('dropped'),
+		total: fc.constantFrom(
+			null,
+			1,
+			typedText('decimal', '1.50'),
+			typedText('decimal', '0.12345678901234567891'),
+		),
+		created_at: fc.constantFrom(null, typedText('timestamptz', '2026-01-02 03:04:05.6+00')),
+	});
+	const property = fc.property(
+		fc.array(rows, { minLength: 40, maxLength: 60 }),
+		fc.nat(39),
+		(all, rowIndex) => {
+			assert.deepEqual(
+				decodeRows(schema, all),
+				all.map((row) => decodeRow(schema, row)),
+			);
+			const wrong = all.map((row, index) => (index === rowIndex ? { ...row, is_paid: 2 } : row));
+			assert.throws(() => decodeRows(schema, wrong, true), { details: { rowIndex } });
+		},
+	);
+	await fc.assert(property, { seed: 1, numRuns: 30 });
 });
 
 test('a property that is spelled like the column comes before one that only resembles it', () => {

@@ -1,62 +1,87 @@
+import type { StandardSchemaV1 } from '@standard-schema/spec';
+import { isSameList } from '../../contract/same-list.ts';
 import type { Schema } from '../../contract/schema.ts';
 import { typeOf } from '../../contract/unknown-fields.ts';
+import { type Validate, validatorOf } from '../../contract/validator.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { SqlRow } from '../../host/database.ts';
 import { isTypedText, type TimeKind, type TypedText } from '../../host/typed-text.ts';
 import { exactNumber, isSameDecimal, parseExactJson } from './exact-numbers.ts';
 import { dateOf, isoDuration, isoTime } from './postgres-times.ts';
 import { anyColumn, type Column, columnsOf } from './row-columns.ts';
+import { type RowField, rowObjects } from './row-objects.ts';
 
-type Decode = (row: SqlRow, rowIndex: number | undefined) => unknown;
-
-const decoders = new WeakMap<Schema, Decode>();
-
-/**
- * Decodes a row by its schema: converts names, booleans, decimals, times, arrays, JSON, bytes and nulls to the schema's
- * input form, then validates. Never rounds. The conversion is planned once per schema.
- *
- * @param rowIndex Its place in the result, for the details of an error.
- */
-export function decodeRow(schema: Schema, row: SqlRow, rowIndex?: number): unknown {
-	let decode = decoders.get(schema);
-	if (decode === undefined) {
-		decode = decoderOf(schema);
-		decoders.set(schema, decode);
-	}
-	return decode(row, rowIndex);
+/** The decoding of the rows of one schema. */
+interface Decoder {
+	readonly columns: ReadonlyMap<string, Column>;
+	readonly validate: Validate;
+	/** The columns of the latest result, and the fields that they become. */
+	names: readonly string[];
+	fields: readonly RowField[];
 }
 
-function decoderOf(schema: Schema): Decode {
-	const columns = columnsOf(schema);
-	const { validate } = schema['~standard'];
-	return (row, rowIndex) => {
-		const value: Record<string, unknown> = {};
-		for (const name in row) {
-			const column = columns.get(name);
-			if (column !== undefined && name !== column.property && Object.hasOwn(row, column.property)) {
-				throw ambiguous(column);
-			}
-			if (column !== undefined) assign(value, column, row[name]);
-			else if (columns.size === 0) value[name] = convert(anyColumn(name), row[name]);
-		}
-		const checked = validate(value);
+const decoders = new WeakMap<Schema, Decoder>();
+
+/**
+ * Decodes the rows of a result by their schema: converts names, booleans, decimals, times, arrays, JSON, bytes and nulls to the
+ * schema's input form, then validates. Never rounds. All rows have the same columns, so the conversion is planned once.
+ *
+ * @param isNumbered Whether the details of an error have the place of its row in the result.
+ */
+export function decodeRows(schema: Schema, rows: readonly SqlRow[], isNumbered = false): unknown[] {
+	if (rows.length === 0) return [];
+	const decoder = decoderOf(schema, Object.keys(rows[0] as SqlRow));
+	const { validate, names } = decoder;
+	const values: unknown[] = rowObjects(rows, decoder.fields);
+	for (let rowIndex = 0; rowIndex < values.length; rowIndex++) {
+		const checked = validate(values[rowIndex]);
 		if (checked instanceof Promise) {
 			checked.catch(() => {});
 			throw invalidRow('the schema validates asynchronously');
 		}
-		if (checked.issues === undefined) return checked.value;
-		const problems = checked.issues.slice(0, 3).map(({ path = [], message }) => {
-			const keys = path.map((part) => String(typeof part === 'object' ? part.key : part));
-			return `${keys.join('.') || '(all of it)'}: ${message}`;
-		});
-		const reason = `${problems.join('; ')} (columns: ${Object.keys(row).join(', ')})`;
-		throw invalidRow(reason, rowIndex === undefined ? {} : { details: { rowIndex } });
-	};
+		if (checked.issues !== undefined) {
+			const reason = `${problemsOf(checked.issues)} (columns: ${names.join(', ')})`;
+			throw invalidRow(reason, isNumbered ? { details: { rowIndex } } : {});
+		}
+		values[rowIndex] = checked.value;
+	}
+	return values;
 }
 
-function assign(value: Record<string, unknown>, column: Column, given: unknown): void {
-	const converted = convert(column, given);
-	if (converted !== null || !column.optional) value[column.property] = converted;
+/** Like `decodeRows`, for a single row. */
+export function decodeRow(schema: Schema, row: SqlRow): unknown {
+	return decodeRows(schema, [row])[0];
+}
+
+function decoderOf(schema: Schema, names: readonly string[]): Decoder {
+	let decoder = decoders.get(schema);
+	if (decoder === undefined) {
+		decoder = { columns: columnsOf(schema), validate: validatorOf(schema), names: [], fields: [] };
+		decoders.set(schema, decoder);
+	}
+	if (!isSameList(names, decoder.names)) {
+		decoder.fields = fieldsOf(decoder.columns, names);
+		decoder.names = names;
+	}
+	return decoder;
+}
+
+function fieldsOf(columns: Decoder['columns'], names: readonly string[]): RowField[] {
+	return names.flatMap((from) => {
+		const column = columns.size === 0 ? anyColumn(from) : columns.get(from);
+		if (column === undefined) return [];
+		const { property: name, optional: omitsNull } = column;
+		if (from !== name && names.includes(name)) throw ambiguous(column);
+		return { name, from, convert: (given: unknown) => convert(column, given), omitsNull };
+	});
+}
+
+function problemsOf(issues: readonly StandardSchemaV1.Issue[]): string {
+	const problems = issues.slice(0, 3).map(({ path = [], message }) => {
+		const keys = path.map((part) => String(typeof part === 'object' ? part.key : part));
+		return `${keys.join('.') || '(all of it)'}: ${message}`;
+	});
+	return problems.join('; ');
 }
 
 function convert(column: Column, given: unknown): unknown {

@@ -2,7 +2,7 @@ import type { Schema } from '../../contract/schema.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { Dialect, SqlSession, SqlStatement } from '../../host/database.ts';
 import type { Limits } from '../../limits.ts';
-import { decodeRow } from '../rows/row-decoding.ts';
+import { decodeRows } from '../rows/row-decoding.ts';
 import { issue } from './issue.ts';
 
 export interface PagesParts {
@@ -40,7 +40,7 @@ export async function* pagesOf(
 			const strings = [`fetch ${size} from ${cursor}`];
 			const { rows } = await session.query({ strings, values: [], hasSchema: true });
 			count = rows.length;
-			if (count > 0) yield rows.map((row) => decodeRow(schema, row));
+			if (count > 0) yield decodeRows(schema, rows);
 		}
 	} finally {
 		issue(session, { strings: [`close ${cursor}`], values: [] });

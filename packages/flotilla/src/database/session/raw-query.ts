@@ -32,7 +32,7 @@ export function rawQuery(
 		const rows = result.rows as unknown as readonly RawRow[];
 		return {
 			columns: result.columns ?? [],
-			rows: rows.map((row) => row.map(dialect === 'sqlite' ? sqliteValue : (text) => text)),
+			rows: rows.map((row) => (dialect === 'sqlite' ? row.map(sqliteValue) : row.slice())),
 			changes: result.changes,
 		};
 	});

@@ -2,7 +2,7 @@ import type { OutputOf, Schema } from '../../contract/schema.ts';
 import { FlotillaError, isFlotillaError } from '../../errors/flotilla-error.ts';
 import type { SqlResult, SqlRow, SqlSession } from '../../host/database.ts';
 import type { Limits } from '../../limits.ts';
-import { decodeRow } from '../rows/row-decoding.ts';
+import { decodeRow, decodeRows } from '../rows/row-decoding.ts';
 import { type SqlParameter, sqlOf } from '../statements/sql.ts';
 import { reported } from './reported.ts';
 import type { Reader, SqlTag, Writer } from './session.ts';
@@ -54,8 +54,8 @@ export function readingTags(
 	session: SqlSession,
 	limits: Limits,
 ): Pick<Reader, 'one' | 'first' | 'all'> {
-	const decode = <S extends Schema>(schema: S, row: SqlRow, index?: number): OutputOf<S> =>
-		decodeRow(schema, row, index) as OutputOf<S>;
+	const decode = <S extends Schema>(schema: S, row: SqlRow): OutputOf<S> =>
+		decodeRow(schema, row) as OutputOf<S>;
 	return {
 		one: <S extends Schema>(schema: S): SqlTag<OutputOf<S>> =>
 			tag(session, ({ rows }, strings) => {
@@ -72,7 +72,7 @@ export function readingTags(
 		all: <S extends Schema>(schema: S): SqlTag<OutputOf<S>[]> =>
 			tag(session, ({ rows }) => {
 				checkRowCount(rows.length, limits);
-				return rows.map((row, index) => decode(schema, row, index));
+				return decodeRows(schema, rows, true) as OutputOf<S>[];
 			}),
 	};
 }

@@ -115,7 +115,10 @@ function problemOfObject(value: Partial<SqlInteger & SqlJson & SqlArray>): strin
 	if (typeof value.json === 'string') return problemOfJson(value.json);
 	if (typeof value.integer === 'string' && Object.keys(value).length === 1)
 		return problemOfInteger(value.integer);
-	if (isSqlArray(value)) return value.array.map(problemOf).find((problem) => problem !== undefined);
+	if (isSqlArray(value)) {
+		const at = value.array.findIndex((element) => problemOf(element) !== undefined);
+		return at < 0 ? undefined : problemOf(value.array[at] as SqlValue);
+	}
 	if (Array.isArray(value))
 		return `an array; pass list(values) after \`in\`, or json(value), ${OR_DECLARE}`;
 	if ('getTime' in value)

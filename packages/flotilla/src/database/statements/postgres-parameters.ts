@@ -22,8 +22,9 @@ function needsConversion(value: ParameterValue): boolean {
 /** An invalid `Date` becomes NaN, which fails the statement. */
 function convert(value: ParameterValue | undefined): SqlValue {
 	if (typeof value === 'bigint') return String(value);
+	if (typeof value !== 'object') return value ?? null;
 	if (value instanceof Date) return Number.isNaN(value.getTime()) ? Number.NaN : textOfDate(value);
-	if (!Array.isArray(value)) return (value ?? null) as SqlValue;
-	const branded = { [brand]: true, array: Array.from(value, convert) };
+	if (!Array.isArray(value)) return value as SqlValue;
+	const branded = { [brand]: true, array: [...value].map(convert) };
 	return branded;
 }

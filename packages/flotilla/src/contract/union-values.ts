@@ -2,7 +2,14 @@
 import { nodesOf } from './json-schema-nodes.ts';
 import { issuePath } from './json-value.ts';
 import type { Checked, JsonSchema, WireSchema } from './schema.ts';
-import { anything, type Leaf, leavesOfAll, schemasOfKey, typeOf } from './unknown-fields.ts';
+import {
+	anything,
+	type Leaf,
+	leavesOfAll,
+	schemasOfKey,
+	schemasOfLeafKey,
+	typeOf,
+} from './unknown-fields.ts';
 
 /** How many levels of a value decide whether it is meant as an alternative. Each level multiplies the cost. */
 const FITTING_LEVELS = 3;
@@ -11,6 +18,7 @@ const DROPPED =
 
 const withUnions = new WeakMap<JsonSchema, boolean>();
 const none: readonly string[] = [];
+const noLeaves: readonly Leaf[] = [];
 
 /** Like `schema.check`, for the producer of a value: a field that a union drops is an issue. */
 export function checkWhole(schema: WireSchema, value: unknown): Checked | Promise<Checked> {
@@ -27,10 +35,11 @@ export function withoutLoss(
 	given: unknown,
 	checked: Checked,
 ): Checked {
-	if (checked.issues !== undefined || !hasUnion(json)) return checked;
+	if (checked.issues !== undefined || !hasUnion(json) || keepsAll(given, checked.value))
+		return checked;
 	const issues: { path: string; message: string }[] = [];
 	const visit = (place: Place, kept: unknown): void => {
-		const { value, objects, path } = place;
+		const { value, objects } = place;
 		// A conversion has made something else of it.
 		if (typeOf(kept) !== typeOf(value)) return;
 		const isKept = (key: string): boolean => Object.hasOwn(kept as object, key);
@@ -40,11 +49,24 @@ export function withoutLoss(
 		const lost =
 			objects.length > 1 ? keys.filter((key) => !isKept(key) && knows(objects, key)) : none;
 		if (lost.length > 0 && objects.some(isResultOf))
-			for (const key of lost) issues.push({ path: issuePath(path, key), message: DROPPED });
-		for (const [key, inner] of placesIn(place, json)) visit(inner, (kept as JsonSchema)[key]);
+			for (const key of lost)
+				issues.push({ path: issuePath(pathOf(place), key), message: DROPPED });
+		visitPlacesIn(place, json, (inner) => visit(inner, (kept as JsonSchema)[inner.key]));
 	};
-	if (isComposite(given)) visit(placeOf([json], json, given, ''), checked.value);
+	if (isComposite(given)) visit(topOf(json, given), checked.value);
 	return issues.length === 0 ? checked : { issues };
+}
+
+/** Whether a result has every field of the given value. Most have, and then no alternative needs to be found. */
+function keepsAll(given: unknown, kept: unknown): boolean {
+	if (!isComposite(given) || typeOf(kept) !== typeOf(given)) return true;
+	const result = kept as JsonSchema;
+	if (Array.isArray(given)) return given.every((item, index) => keepsAll(item, result[index]));
+	for (const key in given) {
+		if (given[key] === undefined) continue;
+		if (!Object.hasOwn(result, key) || !keepsAll(given[key], result[key])) return false;
+	}
+	return true;
 }
 
 /**
@@ -56,11 +78,11 @@ export function foreignFields(json: JsonSchema, value: unknown): readonly string
 	const found: string[] = [];
 	const visit = (place: Place): void => {
 		for (const key of place.objects.length > 0 ? Object.keys(place.value) : none) {
-			if (!knows(place.objects, key)) found.push(issuePath(place.path, key));
+			if (!knows(place.objects, key)) found.push(issuePath(pathOf(place), key));
 		}
-		for (const [, inner] of placesIn(place, json)) visit(inner);
+		visitPlacesIn(place, json, visit);
 	};
-	visit(placeOf([json], json, value, ''));
+	visit(topOf(json, value));
 	return found;
 }
 
@@ -71,48 +93,60 @@ export function fitsAny(
 	value: unknown,
 	levels: number = FITTING_LEVELS,
 ): boolean {
-	return leavesOfAll(schemas, root).some((leaf) => fits(leaf, root, value, levels));
+	for (const leaf of leavesOfAll(schemas, root)) if (fits(leaf, root, value, levels)) return true;
+	return false;
 }
 
 /** An object or a list within a value, with the alternatives that it is meant as. */
 interface Place {
 	readonly value: JsonSchema;
-	readonly path: string;
+	/** `undefined` for the whole value. */
+	readonly parent: Place | undefined;
+	readonly key: string | number;
 	readonly objects: readonly Leaf[];
 	readonly arrays: readonly Leaf[];
+}
+
+function topOf(json: JsonSchema, value: JsonSchema): Place {
+	return placeOf([json], json, { value, parent: undefined, key: '' });
+}
+
+function pathOf({ parent, key }: Place): string {
+	return parent === undefined ? '' : issuePath(pathOf(parent), key);
 }
 
 function placeOf(
 	schemas: readonly unknown[],
 	root: JsonSchema,
-	value: JsonSchema,
-	path: string,
+	{ value, parent, key }: Pick<Place, 'value' | 'parent' | 'key'>,
 ): Place {
 	const type = typeOf(value);
-	const all = [...new Set(leavesOfAll(schemas, root))].filter(({ types }) => types.includes(type));
+	const all = leavesOfAll(schemas, root).filter(
+		(leaf, index, leaves) => leaf.types.includes(type) && leaves.indexOf(leaf) === index,
+	);
 	const fitting =
 		all.length > 1 ? all.filter((leaf) => fits(leaf, root, value, FITTING_LEVELS)) : all;
 	const leaves = fitting.length > 0 ? fitting : all;
 	return {
 		value,
-		path,
-		objects: type === 'object' ? leaves : [],
-		arrays: type === 'array' ? leaves : [],
+		parent,
+		key,
+		objects: type === 'object' ? leaves : noLeaves,
+		arrays: type === 'array' ? leaves : noLeaves,
 	};
 }
 
-function* placesIn(
-	{ value, path, objects, arrays }: Place,
-	root: JsonSchema,
-): Iterable<readonly [string, Place]> {
-	for (const [key, inner] of Object.entries(value)) {
-		if (!isComposite(inner)) continue;
-		const schemas = [
-			...schemasOfKey(objects, key),
-			...arrays.map(({ prefix, items }) => prefix[Number(key)] ?? items),
-		];
+function visitPlacesIn(parent: Place, root: JsonSchema, visit: (place: Place) => void): void {
+	const { value: outer, objects, arrays } = parent;
+	for (const key of Array.isArray(outer) ? outer.keys() : Object.keys(outer)) {
+		const value = (outer as JsonSchema)[key];
+		if (!isComposite(value)) continue;
+		const schemas =
+			typeof key === 'string'
+				? schemasOfKey(objects, key)
+				: arrays.map(({ prefix, items }) => prefix[key] ?? items);
 		if (schemas.some((schema) => schema !== true))
-			yield [key, placeOf(schemas, root, inner, issuePath(path, key))];
+			visit(placeOf(schemas, root, { value, parent, key }));
 	}
 }
 
@@ -127,14 +161,17 @@ function fits(leaf: Leaf, root: JsonSchema, value: unknown, levels: number): boo
 	}
 	if (levels === 0 || type === 'array') return true;
 	const required = (node.required ?? []) as readonly string[];
-	if (required.some((key) => value[key] === undefined)) return false;
-	return Object.entries(value).every(([key, inner]) => {
-		if (inner === undefined) return true;
-		const schemas = schemasOfKey([leaf], key);
-		return schemas.length === 0
-			? node.additionalProperties !== false
-			: fitsAny(schemas, root, inner, levels - 1);
-	});
+	for (const key of required) if (value[key] === undefined) return false;
+	for (const key of Object.keys(value)) {
+		if (value[key] === undefined) continue;
+		const schemas = schemasOfLeafKey(leaf, key);
+		const isFitting =
+			schemas.length === 0
+				? node.additionalProperties !== false
+				: fitsAny(schemas, root, value[key], levels - 1);
+		if (!isFitting) return false;
+	}
+	return true;
 }
 
 function knows(objects: readonly Leaf[], key: string): boolean {

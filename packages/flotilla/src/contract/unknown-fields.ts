@@ -94,6 +94,8 @@ export interface Leaf {
 	readonly prefix: readonly unknown[];
 	/** The schema of the other items. */
 	readonly items: unknown;
+	/** The cache of `schemasOfLeafKey`, only for names in the schema. */
+	readonly fields: Map<string, readonly unknown[]>;
 }
 
 export const anything: Leaf = {
@@ -101,6 +103,7 @@ export const anything: Leaf = {
 	types: ['array', 'object'],
 	prefix: [],
 	items: true,
+	fields: new Map(),
 };
 
 const applicators = ['allOf', 'anyOf', 'oneOf'] as const;
@@ -198,10 +201,10 @@ class Plan {
 	#inFields(value: JsonSchema): Finding[] | undefined {
 		if (this.#objects.length === 0) return undefined;
 		let found: Finding[] | undefined;
-		for (const key of Object.keys(value)) {
+		for (const key in value) {
 			const plan = this.#fields.get(key) ?? this.#planField(key);
 			const below = plan === undefined ? [] : plan.unknownIn(value[key]);
-			if (below === undefined) continue;
+			if (below === undefined || !Object.hasOwn(value, key)) continue;
 			found ??= [];
 			found.push({ key, below });
 		}
@@ -240,12 +243,9 @@ function pointersOf(findings: readonly Finding[], parent: string): string[] {
 
 /** The schemas of a field in objects of these kinds; none if it is unknown to all. */
 export function schemasOfKey(objects: readonly Leaf[], key: string): readonly unknown[] {
-	const schemas: unknown[] = [];
-	for (const leaf of objects) {
-		if (isOpen(leaf)) schemas.push(true);
-		else pushSchemasOfKey(leaf, key, schemas);
-	}
-	return schemas;
+	return objects.length === 1
+		? schemasOfLeafKey(objects[0] as Leaf, key)
+		: objects.flatMap((leaf) => schemasOfLeafKey(leaf, key));
 }
 
 /** Whether it has no rules for the fields of an object, as a bare `{ "type": "object" }`. */
@@ -253,15 +253,20 @@ function isOpen({ json }: Leaf): boolean {
 	return (json.properties ?? json.patternProperties ?? json.additionalProperties) === undefined;
 }
 
-function pushSchemasOfKey({ json }: Leaf, key: string, schemas: unknown[]): void {
-	const { properties = {}, patternProperties = {}, additionalProperties = false } = json;
-	const before = schemas.length;
-	if (Object.hasOwn(properties as JsonSchema, key)) schemas.push((properties as JsonSchema)[key]);
+/** Like `schemasOfKey`, for objects of one kind. */
+export function schemasOfLeafKey(leaf: Leaf, key: string): readonly unknown[] {
+	const known = leaf.fields.get(key);
+	if (known !== undefined) return known;
+	if (isOpen(leaf)) return [true];
+	const { properties = {}, patternProperties = {}, additionalProperties = false } = leaf.json;
+	const isNamed = Object.hasOwn(properties as JsonSchema, key);
+	const schemas = isNamed ? [(properties as JsonSchema)[key]] : [];
 	for (const [pattern, schema] of Object.entries(patternProperties as JsonSchema)) {
 		if (new RegExp(pattern, 'u').test(key)) schemas.push(schema);
 	}
-	if (schemas.length === before && additionalProperties !== false)
-		schemas.push(additionalProperties);
+	if (schemas.length === 0 && additionalProperties !== false) schemas.push(additionalProperties);
+	if (isNamed) leaf.fields.set(key, schemas);
+	return schemas;
 }
 
 /** The schemas without their branches and references. */
@@ -313,6 +318,7 @@ function leafOf(node: JsonSchema): Leaf {
 		types: typesOf(node),
 		prefix: (prefixItems ?? []) as readonly unknown[],
 		items: items ?? true,
+		fields: new Map(),
 	};
 }
 

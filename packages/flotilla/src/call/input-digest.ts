@@ -1,5 +1,6 @@
 import { hex } from '../context/hex.ts';
 import { traitsOf, type WorkOrigin } from '../context/identity.ts';
+import { isSameList } from '../contract/same-list.ts';
 import type { Cryptography } from '../host/cryptography.ts';
 
 /**
@@ -14,17 +15,42 @@ export function digestOf(
 	return hex(crypto.hmac(idempotencyKey, canonicalJson(input, traitsOf(origin).ignoresTimes)));
 }
 
-function canonicalJson(value: unknown, ignoresTimes = false): string {
-	if (Array.isArray(value))
-		return `[${value.map((item) => canonicalJson(item, ignoresTimes)).join(',')}]`;
-	if (typeof value === 'object' && value !== null) {
-		const fields = Object.entries(value)
-			.filter(([, field]) => field !== undefined)
-			.sort(([left], [right]) => (left < right ? -1 : 1))
-			.map(([name, field]) => `${JSON.stringify(name)}:${canonicalJson(field, ignoresTimes)}`);
-		return `{${fields.join(',')}}`;
-	}
-	return ignoresTimes && isTime(value) ? 'time' : (JSON.stringify(value) ?? 'null');
+/** The keys of an object, and the same in canonical order with their JSON. */
+interface KeyOrder {
+	readonly keys: readonly string[];
+	readonly sorted: readonly { readonly key: string; readonly label: string }[];
+}
+
+/** Stored digests depend on every character of this text. */
+function canonicalJson(root: unknown, ignoresTimes = false): string {
+	// The objects of a list mostly have the same keys, so they share one sorting. By the first key.
+	const orders = new Map<string | undefined, KeyOrder>();
+	const textOf = (value: unknown): string => {
+		if (typeof value !== 'object' || value === null)
+			return ignoresTimes && isTime(value) ? 'time' : scalarJson(value);
+		if (Array.isArray(value)) return `[${value.map(textOf).join(',')}]`;
+		const keys = Object.keys(value);
+		let order = orders.get(keys[0]);
+		if (order === undefined || !isSameList(keys, order.keys)) {
+			order = {
+				keys,
+				sorted: keys.toSorted().map((key) => ({ key, label: `${scalarJson(key)}:` })),
+			};
+			orders.set(keys[0], order);
+		}
+		let text = '';
+		for (const { key, label } of order.sorted) {
+			const field = (value as Record<string, unknown>)[key];
+			if (field !== undefined) text += (text === '' ? label : `,${label}`) + textOf(field);
+		}
+		return `{${text}}`;
+	};
+	return textOf(root);
+}
+
+function scalarJson(value: unknown): string {
+	if (typeof value === 'boolean' || Number.isFinite(value)) return String(value);
+	return JSON.stringify(value) ?? 'null';
 }
 
 /** Milliseconds since 1970 between the years 2017 and 2096, or the result of `toISOString`. */

@@ -2,7 +2,8 @@ import type { CallContext } from '../call/call-context.ts';
 import type { CommandLife } from '../call/command-life.ts';
 import { digestOf } from '../call/input-digest.ts';
 import type { OperationVersions, StoredResponse } from '../call/operation-versions.ts';
-import { traitsOf } from '../context/identity.ts';
+import type { SentInput } from '../call/sent-input.ts';
+import { hasGeneratedKey, traitsOf } from '../context/identity.ts';
 import { isDeclaredError } from '../contract/declared-error.ts';
 import type { Writer } from '../database/session/session.ts';
 import { FlotillaError, isFlotillaError } from '../errors/flotilla-error.ts';
@@ -83,15 +84,20 @@ export class CommandRunner {
 
 	/** The command of a call, in its current version and in the one in which it was sent. */
 	formsOf(call: CallContext): CommandForms {
+		return this.#formsOf(call, true);
+	}
+
+	#formsOf(call: CallContext, needsDigests: boolean): CommandForms {
 		const { operation, sent, forwarding } = call;
-		const { crypto } = this.#host;
+		const digest = ({ input }: SentInput): string =>
+			needsDigests ? digestOf(input, call, this.#host.crypto) : '';
 		return {
-			inputDigest: digestOf(sent.input, call, crypto),
+			inputDigest: digest(sent),
 			version: operation.version,
 			since: this.#versions.get(operation.name)?.since ?? operation.version,
 			older: forwarding && {
 				version: forwarding.version,
-				inputDigest: digestOf(forwarding.sent.input, call, crypto),
+				inputDigest: digest(forwarding.sent),
 			},
 		};
 	}
@@ -173,7 +179,8 @@ export class CommandRunner {
 	#newRun(call: CallContext): CommandRun {
 		const { clock, crypto } = this.#host;
 		const expiresAtMs = keptUntilMs(call, clock.wallMs(), this.#unit.limits);
-		const command = this.formsOf(call);
+		// A digest detects a key that comes again with another input. One that is made for this call comes again only with it.
+		const command = this.#formsOf(call, !(call.hasNewKey && hasGeneratedKey(call.origin)));
 		return {
 			key: commandKey(call, command, crypto),
 			command,

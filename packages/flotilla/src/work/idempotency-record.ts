@@ -5,7 +5,7 @@ import type { Limits } from '../limits.ts';
 import type { ResultCipher } from './result-cipher.ts';
 
 export interface IdempotencyRecord {
-	/** A digest of the input, which detects a key that is reused for another input; empty for events. */
+	/** A digest of the input, which detects a key that is reused for another input; empty for events, and for a call without a key. */
 	readonly inputDigest: string;
 	/** `seen` for events, `answer` or `signed-in` for commands, or the code of a declared error. */
 	readonly outcome: string;

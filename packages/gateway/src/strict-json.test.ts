@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
 import { isFlotillaError } from 'flotilla';
+import { isRoundedInteger } from 'flotilla/internal';
 import { parseStrictJson } from './strict-json.ts';
 
 const parse = (text: string | Uint8Array, depthMax = 100): unknown =>
@@ -22,6 +23,33 @@ test('a key twice is found whatever its values are, and whatever surrounds it', 
 	const json = fc.jsonValue().map((value) => JSON.stringify(value));
 	const twice = fc.tuple(json, json, json).map(([a, b, c]) => `[${a},{"k:":${b},"l":0,"k:":${c}}]`);
 	await fc.assert(fc.property(twice, (text) => assert.throws(() => parse(text), /MALFORMED/)));
+});
+
+test('a numeral is rejected exactly if it is an integer that a number would round, and never in a string', async () => {
+	const numerals = fc.stringMatching(
+		/^-?(0|[1-9]\d{0,3}|[1-9]\d{13,20})(\.\d{1,18})?([eE][+-]?[12]?\d)?$/,
+	);
+	const places = fc.constantFrom('#', '[true,#]', '{"e": # }', '{"\\\\":[#,false]}');
+	const property = fc.property(numerals, places, (numeral, place) => {
+		const text = place.replace('#', numeral);
+		if (isRoundedInteger(numeral)) assert.throws(() => parse(text), /beyond 53 bits/);
+		else assert.deepEqual(parse(text), JSON.parse(text));
+		assert.equal(parse(`" ${numeral}"`), ` ${numeral}`);
+	});
+	await fc.assert(property, { seed: 1, numRuns: 2_000 });
+});
+
+test('of all escapes, exactly U+0000 and the halves of surrogate pairs are rejected', () => {
+	const codes = [0, 1, 0x10, 0x100, 0x1000, 0xd7ff, 0xe000, 0xffff];
+	for (let code = 0xd000; code <= 0xdfff; code += 0x100) codes.push(code);
+	for (const code of codes) {
+		const digits = code.toString(16).padStart(4, '0');
+		for (const text of [`["\\u${digits}"]`, `{"\\\\\\u${digits.toUpperCase()}":1}`]) {
+			if (code === 0 || (code >= 0xd800 && code <= 0xdfff))
+				assert.throws(() => parse(text), /MALFORMED/);
+			else assert.deepEqual(parse(text), JSON.parse(text));
+		}
+	}
 });
 
 test('equal keys in different objects are no duplicates', () => {

@@ -1,7 +1,7 @@
 import { isUtf8 } from 'node:buffer';
 import { malformed } from '@flotilla/http';
 import { isFlotillaError } from 'flotilla';
-import { parseForeignJson, roundingProblem } from 'flotilla/internal';
+import { isRoundedInteger, parseForeignJson, roundingProblem } from 'flotilla/internal';
 import type { BodySize } from './body-size.ts';
 
 /**
@@ -19,7 +19,7 @@ export function parseStrictJson(
 	max: Omit<BodySize, 'bytes'>,
 	replace: (numeral: string) => unknown = rejectRounded,
 ): unknown {
-	const keys = checkSize(body, max);
+	const { keys, hasRounded, hasBadEscapes } = scan(body, max);
 	if (!isUtf8(body)) malformed('The body is not UTF-8.');
 	const bytes = Buffer.isBuffer(body)
 		? body
@@ -30,15 +30,15 @@ export function parseStrictJson(
 	);
 	let value: unknown;
 	try {
-		value = parseForeignJson(text, replace);
+		value = hasRounded ? parseForeignJson(text, replace) : JSON.parse(text);
 	} catch (cause) {
 		if (isFlotillaError(cause)) throw cause;
 		// Report only the position: the parser's message quotes the body, which may contain secrets.
 		const position = /at position (\d+)/.exec((cause as Error).message)?.[1];
 		malformed(`The body is not JSON${position === undefined ? '' : ` at character ${position}`}.`);
 	}
-	// A repeated key leaves fewer keys in the value than in the text. Every other problem needs one of these spellings.
-	if (countKeys(value) !== keys || /\\u|proto/.test(text)) inspect(text);
+	// A repeated key leaves fewer keys in the value than in the text.
+	if (hasBadEscapes || countKeys(value) !== keys) inspect(text, hasBadEscapes);
 	return value;
 }
 
@@ -57,56 +57,102 @@ export function rejectMarked(value: unknown): void {
 	if (typeof value === 'object' && value !== null) Object.values(value).forEach(rejectMarked);
 }
 
-/** Checks entries and depth without parsing, and returns the number of keys. The parser rejects what is not JSON. */
-function checkSize(body: Uint8Array, max: Omit<BodySize, 'bytes'>): number {
+/** The facts that one pass over a body finds. */
+interface Scan {
+	readonly keys: number;
+	/** Whether it has an integer that a number would round. */
+	readonly hasRounded: boolean;
+	/** Whether it may have an escape of half a surrogate pair or of U+0000. */
+	readonly hasBadEscapes: boolean;
+}
+
+/** Checks entries and depth without parsing. The parser rejects what is not JSON. */
+function scan(body: Uint8Array, max: Omit<BodySize, 'bytes'>): Scan {
+	const { length } = body;
 	let keys = 0;
 	let depth = 0;
 	let entries = 0;
-	for (let index = 0; index < body.length; index++) {
-		switch (body[index]) {
-			case 0x22: // "
-				for (index++; index < body.length && body[index] !== 0x22; index++) {
-					if (body[index] === 0x5c) index++;
-				}
-				break;
-			case 0x7b: // {
-			case 0x5b: // [
-				if (++depth > max.depth) {
-					malformed(`The body is nested deeper than ${max.depth} levels, which is the limit here.`);
-				}
-				entries++;
-				break;
-			case 0x7d: // }
-			case 0x5d: // ]
-				depth--;
-				break;
-			case 0x3a: // :
-				keys++;
-				break;
-			case 0x2c: // ,
-				entries++;
-				break;
-		}
-		if (entries > max.entries) {
-			malformed(`The body has more than ${max.entries} fields and items, which is the limit here.`);
+	let hasRounded = false;
+	let hasBadEscapes = false;
+	for (let index = 0; index < length; index++) {
+		const byte = body[index] as number;
+		if (byte === 0x22) {
+			// "
+			for (index++; index < length; index++) {
+				const inner = body[index];
+				if (inner === 0x22) break;
+				if (inner === 0x5c && body[++index] === 0x75)
+					hasBadEscapes ||= isBadEscape(body, index + 1);
+			}
+		} else if (byte === 0x3a)
+			keys++; // :
+		else if (isDigit(byte)) {
+			const start = index;
+			let hasExponent = false;
+			for (; index + 1 < length; index++) {
+				const next = body[index + 1] as number;
+				if ((next | 0x20) === 0x65)
+					hasExponent = true; // e E
+				else if (!isDigit(next) && next !== 0x2e && next !== 0x2b && next !== 0x2d) break; // . + -
+			}
+			// A number holds every numeral of at most 15 digits without an exponent.
+			if (hasExponent || index - start >= 15)
+				hasRounded ||= isRoundedInteger(textAt(body, start, index + 1));
+		} else if (byte === 0x7d || byte === 0x5d)
+			depth--; // } ]
+		else if (byte === 0x2c || byte === 0x7b || byte === 0x5b) {
+			// , { [
+			if (byte !== 0x2c && ++depth > max.depth) {
+				malformed(`The body is nested deeper than ${max.depth} levels, which is the limit here.`);
+			}
+			if (++entries > max.entries) {
+				malformed(
+					`The body has more than ${max.entries} fields and items, which is the limit here.`,
+				);
+			}
 		}
 	}
-	return keys;
+	return { keys, hasRounded, hasBadEscapes };
 }
 
+function isDigit(byte: number): boolean {
+	return byte >= 0x30 && byte <= 0x39;
+}
+
+/** Whether the four digits of an escape are D800 or more in the block of surrogates, or 0000. */
+function isBadEscape(body: Uint8Array, at: number): boolean {
+	if (((body[at] ?? 0) | 0x20) === 0x64) return (body[at + 1] ?? 0) >= 0x38;
+	return (
+		body[at] === 0x30 && body[at + 1] === 0x30 && body[at + 2] === 0x30 && body[at + 3] === 0x30
+	);
+}
+
+function textAt(body: Uint8Array, start: number, end: number): string {
+	return Buffer.from(body.buffer, body.byteOffset + start, end - start).toString('latin1');
+}
+
+/** Returns NaN if a key may be one that could change a prototype. */
 function countKeys(value: unknown): number {
 	if (typeof value !== 'object' || value === null) return 0;
-	const isArray = Array.isArray(value);
-	const items: readonly unknown[] = isArray ? value : Object.values(value);
-	let count = isArray ? 0 : items.length;
-	for (const item of items) count += countKeys(item);
+	let count = 0;
+	if (Array.isArray(value)) {
+		for (const item of value) count += countKeys(item);
+		return count;
+	}
+	for (const key in value) {
+		if (key === '__proto__' || key === 'prototype') return Number.NaN;
+		const field = (value as Record<string, unknown>)[key];
+		count += typeof field === 'object' ? 1 + countKeys(field) : 1;
+	}
 	return count;
 }
 
-/** Finds problems that `JSON.parse` accepts. */
-function inspect(text: string): void {
-	// Whether the text may have escapes of half a surrogate pair or of U+0000. Only then strings must be decoded.
-	const hasBadEscapes = /\\u(?:[dD][89a-fA-F]|0000)/.test(text);
+/**
+ * Finds problems that `JSON.parse` accepts.
+ *
+ * @param hasBadEscapes Only then strings must be decoded.
+ */
+function inspect(text: string, hasBadEscapes: boolean): void {
 	// One entry for each open object or array: the keys of an object, `undefined` for an array.
 	const open: (Set<string> | undefined)[] = [];
 	const path: string[] = [];

@@ -34,9 +34,11 @@ export class JsonResponses {
 	#compressing = 0;
 
 	/** Sends a body, or 304 if the client has it (RFC 9110, section 13.1.2). Returns a promise if it sends later. */
-	send(context: RequestContext, json: string, head: TaggedHead): Promise<void> | undefined {
+	send(context: RequestContext, text: string, head: TaggedHead): Promise<void> | undefined {
 		const { headers } = head;
-		const coding = negotiateCoding(context, json, headers);
+		const coding = negotiateCoding(context, text, headers);
+		// The digest, the length and the socket would each encode a long text again.
+		const json = text.length > fixedLimits.lastingBodyBytes ? Buffer.from(text) : text;
 		const tag = head.tag ?? `"${hash('sha256', json, 'base64url').slice(0, 22)}"`;
 		// A strong tag stands for exact bytes.
 		headers.etag = coding === undefined || tag.startsWith('W/') ? tag : `W/${tag}`;
@@ -57,7 +59,7 @@ export class JsonResponses {
 	#sendIn(
 		coding: ContentCoding | undefined,
 		context: RequestContext,
-		json: string,
+		json: string | Buffer,
 		{ status = 200, headers }: Head,
 	): Promise<void> | undefined {
 		if (coding === undefined || this.#compressing >= fixedLimits.compressions) {
@@ -86,7 +88,7 @@ function negotiateCoding(
 	return contentCodingFor(context.request.headers['accept-encoding']);
 }
 
-function compress(text: string, coding: ContentCoding): Promise<Buffer> {
+function compress(text: string | Buffer, coding: ContentCoding): Promise<Buffer> {
 	if (coding === 'gzip') return promisify(gzip)(text, { level: LEVEL });
 	return promisify(brotliCompress)(text, { params: { [constants.BROTLI_PARAM_QUALITY]: LEVEL } });
 }

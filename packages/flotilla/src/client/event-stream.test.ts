@@ -16,6 +16,11 @@ async function read(chunks: readonly Uint8Array[]) {
 
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
 
+test('the line separators of Unicode, which JSON does not escape, are data', async () => {
+	const data = JSON.stringify('a\u2028b\u2029');
+	assert.deepEqual((await read([bytes(`data: ${data}\n\n`)])).events, [{ name: 'message', data }]);
+});
+
 test('events have data of several lines, and names; comments and other fields are left out', async () => {
 	const text = [
 		': alive\n\n',

@@ -66,7 +66,7 @@ class Parser {
 	#line(line: string): ServerEvent | undefined {
 		if (line === '') return this.#dispatch();
 		this.#length += line.length;
-		const [, field, value = ''] = /^([^:]*)(?:: ?(.*))?$/.exec(line) ?? [];
+		const [, field, value = ''] = /^([^:]*)(?:: ?(.*))?$/s.exec(line) ?? [];
 		if (field === 'data') this.#data.push(value);
 		else if (field === 'event') this.#name = value;
 		return undefined;

@@ -47,18 +47,23 @@ const RESPONSE_BYTES_MAX = 67_108_864;
 async function boundedText(operation: Operation, { body }: Response): Promise<string> {
 	if (body === null) return '';
 	const reader = body.getReader();
-	const decoder = new TextDecoder();
-	let text = '';
-	for (let bytes = 0; ;) {
-		const { done, value } = await reader.read();
-		if (done) return text + decoder.decode();
-		bytes += value.byteLength;
+	const chunks: Uint8Array[] = [];
+	let bytes = 0;
+	for (let next = await reader.read(); !next.done; next = await reader.read()) {
+		bytes += next.value.byteLength;
 		if (bytes > RESPONSE_BYTES_MAX) {
 			reader.cancel().catch(() => {});
 			throw tooLarge(operation);
 		}
-		text += decoder.decode(value, { stream: true });
+		chunks.push(next.value);
 	}
+	// A decoder is several times as fast on a whole text as on a stream.
+	const whole = new Uint8Array(bytes);
+	for (const chunk of chunks.reverse()) {
+		bytes -= chunk.length;
+		whole.set(chunk, bytes);
+	}
+	return new TextDecoder().decode(whole);
 }
 
 /** The error for a response with another status. */

@@ -16,6 +16,21 @@ test('a streaming result is server-sent events, one JSON value each', async () =
 	);
 });
 
+test('the values of one turn leave in one chunk, in their order', async () => {
+	await using gateway = await openTestGateway();
+	using connection = await gateway.connect();
+	let received = '';
+	connection.socket.on('data', (part) => {
+		received += part;
+	});
+	connection.write(get('/v1/count?to=1000'));
+	await connection.until('\r\n0\r\n\r\n');
+	const chunks = received.split('\r\n').filter((line) => line.startsWith('data:'));
+	const events = Array.from({ length: 1_000 }, (_, index) => `data: {"number":${index + 1}}\n\n`);
+	assert.equal(chunks.length, 1);
+	assert.equal(chunks[0], events.join(''));
+});
+
 test('a failure right at the start is a response with its status', async () => {
 	await using gateway = await openTestGateway();
 	const response = await gateway.fetch('/v1/count?to=-1');

@@ -1,7 +1,7 @@
 import type { LastingParts } from './handler-parts.ts';
 import type { RequestContext } from './request-context.ts';
 import { streamHeaders } from './responses/stream-headers.ts';
-import { withTimeout } from './with-timeout.ts';
+import { TurnWriter } from './responses/turn-writer.ts';
 
 /** How a protocol writes a streaming result. */
 interface EventTexts {
@@ -17,8 +17,8 @@ export function eventText(data: unknown, name?: string): string {
 }
 
 /**
- * Writes a streaming result as server-sent events until the values end or the client leaves. Writes each after the
- * client has taken the previous one.
+ * Writes a streaming result as server-sent events until the values end or the client leaves. Asks for no value while the
+ * client is behind.
  */
 export async function writeEvents(
 	stream: AsyncIterableIterator<unknown>,
@@ -33,24 +33,35 @@ export async function writeEvents(
 		...streamHeaders,
 	});
 	response.flushHeaders();
+	const writer = new TurnWriter(response);
+	const drained = (): Promise<boolean> => unsent.drained(clock, limits.stallTimeoutMs);
+	let quietSinceMs = clock.monotonicMs();
+	const beat = (): void => {
+		const quietMs = clock.monotonicMs() - quietSinceMs;
+		const isDue = quietMs >= limits.heartbeatMs;
+		timer = clock.setTimer(limits.heartbeatMs - (isDue ? 0 : quietMs), beat);
+		if (response.destroyed) stream.return?.().catch(() => {});
+		else if (isDue && !response.writableNeedDrain && !writer.write(': alive\n\n')) void drained();
+	};
+	let timer = clock.setTimer(limits.heartbeatMs, beat);
 	try {
-		let pending = stream.next();
 		for (;;) {
-			const next = await withTimeout(clock, limits.heartbeatMs, pending);
+			const next = await stream.next();
 			if (response.destroyed) break;
-			if (next?.done) {
-				response.write(events.end);
+			if (next.done) {
+				writer.write(events.end);
 				break;
 			}
-			const text = next === undefined ? ': alive\n\n' : events.ofValue(next.value);
-			if (!response.write(text) && !(await unsent.drained(clock, limits.stallTimeoutMs))) break;
+			if (writer.isEmpty) quietSinceMs = clock.monotonicMs();
+			if (!writer.write(events.ofValue(next.value)) && !(await drained())) break;
 			// The charge for building the event.
-			if (next !== undefined) unsent.release();
-			if (next !== undefined) pending = stream.next();
+			unsent.release();
 		}
 	} catch (error) {
-		if (!response.destroyed) response.write(events.ofError(error));
+		if (!response.destroyed) writer.write(events.ofError(error));
 	} finally {
+		timer.cancel();
+		writer.flush();
 		await stream.return?.();
 		response.end();
 	}

@@ -105,7 +105,8 @@ export class CallServer {
 			incoming.onCancel = cancel;
 			for await (const item of { [Symbol.asyncIterator]: () => items }) {
 				// If `permit` returns false, the next item reports the reason.
-				if (!(await flow.permit())) continue;
+				const permit = flow.permit();
+				if (permit !== true && !(await permit)) continue;
 				incoming.item(JSON.stringify(item));
 				// Before the handler is closed, so that the end leaves in the packet of the item.
 				if (readsWhile !== undefined && !isPending(item, readsWhile)) return incoming.end();

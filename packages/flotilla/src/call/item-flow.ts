@@ -23,15 +23,20 @@ export class ItemFlow {
 		cancellation.subscribe(wake);
 	}
 
-	/** Resolves with true when one more item may be sent, with false when the reader has cancelled. */
-	async permit(): Promise<boolean> {
-		while (this.#credit < 1 || this.#request.isHeld) {
-			if (this.#cancellation.reason !== undefined) return false;
+	/** Whether one more item may be sent; false when the reader has cancelled. Returns a promise only if it has to wait. */
+	permit(): boolean | Promise<boolean> {
+		if (this.#cancellation.reason !== undefined) return false;
+		if (this.#credit < 1 || this.#request.isHeld) return this.#permitLater();
+		this.#credit -= 1;
+		return true;
+	}
+
+	async #permitLater(): Promise<boolean> {
+		while ((this.#credit < 1 || this.#request.isHeld) && this.#cancellation.reason === undefined) {
 			await new Promise<void>((resolve) => {
 				this.#wake = resolve;
 			});
 		}
-		this.#credit -= 1;
-		return this.#cancellation.reason === undefined;
+		return this.permit();
 	}
 }

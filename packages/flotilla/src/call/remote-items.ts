@@ -58,16 +58,7 @@ export class RemoteItems implements AsyncIterableIterator<unknown> {
 	}
 
 	next(): Promise<IteratorResult<unknown>> {
-		if (this.#items.length > 0) {
-			const value = this.#items.shift();
-			// Request items in batches: a frame for each item would cost too much.
-			if (++this.#taken * 2 >= formatLimits.streamItemsAhead) {
-				this.#connection.grant(this.#number, this.#taken);
-				this.#due += this.#taken;
-				this.#taken = 0;
-			}
-			return Promise.resolve({ done: false, value });
-		}
+		if (this.#items.length > 0) return Promise.resolve(this.#taking(this.#items.shift()));
 		if (this.#end !== undefined) {
 			const { error } = this.#end;
 			this.#end = { error: undefined };
@@ -92,14 +83,21 @@ export class RemoteItems implements AsyncIterableIterator<unknown> {
 		this.#due -= 1;
 		const value = parseBody(body);
 		this.#begin?.resolve({ done: true, value: undefined });
+		this.#begin = undefined;
 		const waiting = this.#waiting;
 		this.#waiting = undefined;
-		if (waiting === undefined) {
-			this.#items.push(value);
-			return;
+		if (waiting === undefined) this.#items.push(value);
+		else waiting.resolve(this.#taking(value));
+	}
+
+	/** Counts an item that the reader takes. Requests items in batches: a frame for each would cost too much. */
+	#taking(value: unknown): IteratorResult<unknown> {
+		if (++this.#taken * 2 >= formatLimits.streamItemsAhead) {
+			this.#connection.grant(this.#number, this.#taken);
+			this.#due += this.#taken;
+			this.#taken = 0;
 		}
-		this.#items.push(value);
-		this.next().then(waiting.resolve, waiting.reject);
+		return { done: false, value };
 	}
 
 	#finish(error: unknown): void {

@@ -1,4 +1,4 @@
-import type { InAsyncContext } from '../context/async-context.ts';
+import { captureAsyncContext, type InAsyncContext } from '../context/async-context.ts';
 import { runInContext } from '../context/current.ts';
 import type { Checked, WireSchema } from '../contract/schema.ts';
 import { checkWhole } from '../contract/union-values.ts';
@@ -47,7 +47,8 @@ export class StreamingResult implements AsyncIterableIterator<unknown>, Expiring
 	readonly #parts: StreamingParts;
 	/** The iterator of the handler; `undefined` before the first `next()`, and after its end. */
 	#values: AsyncIterator<unknown> | undefined;
-	#opened = false;
+	/** Enters the async context of the handler. */
+	#asHandler: InAsyncContext | undefined;
 	#waiting: Waiting | undefined;
 	#ended = false;
 	/** The error that ended the stream early; thrown once. */
@@ -74,12 +75,11 @@ export class StreamingResult implements AsyncIterableIterator<unknown>, Expiring
 		if (this.#waiting !== undefined) {
 			return Promise.reject(new TypeError('a streaming result allows only one pending next()'));
 		}
-		return new Promise((resolve, reject) => {
-			this.#waiting = { resolve, reject };
-			this.#pull().catch((error: unknown) =>
-				this.#fail(failureOf(this.#parts.call, error, this.#parts.wire)),
-			);
-		});
+		const waiting = Promise.withResolvers<IteratorResult<unknown>>();
+		this.#waiting = waiting;
+		if (this.#values === undefined) this.#start().catch(this.#threw);
+		else this.#pull();
+		return waiting.promise;
 	}
 
 	/** Ends the stream for its reader. The handler learns it by its signal, and by `return()` once it is idle. */
@@ -98,32 +98,42 @@ export class StreamingResult implements AsyncIterableIterator<unknown>, Expiring
 		cancellation.cancel(error);
 	}
 
-	async #pull(): Promise<void> {
-		if (!this.#opened) {
-			this.#opened = true;
-			const values = await this.#open();
-			if (values === undefined) return;
-			this.#values = values;
-			if (this.#ended) this.#leaveHandler();
-		}
-		const values = this.#values;
-		if (values === undefined) return;
-		const next = await this.#next(values);
-		if (this.#ended) return;
-		if (next.done) this.#end(undefined);
-		else await this.#deliver(next.value);
+	async #start(): Promise<void> {
+		this.#values = await this.#open();
+		if (this.#values === undefined) return;
+		if (this.#ended) this.#leaveHandler();
+		else this.#pull();
 	}
 
-	async #next(values: AsyncIterator<unknown>): Promise<IteratorResult<unknown>> {
+	/** Callbacks take a value from here to the reader: each async function on its way would cost two promises. */
+	#pull(): void {
 		try {
-			const next = await this.#inCall(() => values.next());
-			if (next.done) this.#values = undefined;
-			return next;
+			Promise.resolve(this.#inCall(this.#askHandler)).then(this.#take, this.#handlerThrew);
 		} catch (error) {
-			this.#values = undefined;
-			throw error;
+			this.#handlerThrew(error);
 		}
 	}
+
+	readonly #askHandler = () => (this.#values as AsyncIterator<unknown>).next();
+
+	readonly #take = (next: IteratorResult<unknown>): void => {
+		try {
+			if (next.done) this.#values = undefined;
+			if (this.#ended) return;
+			if (next.done) this.#end(undefined);
+			else this.#check(next.value);
+		} catch (error) {
+			this.#threw(error);
+		}
+	};
+
+	readonly #handlerThrew = (error: unknown): void => {
+		this.#values = undefined;
+		this.#threw(error);
+	};
+
+	readonly #threw = (error: unknown): void =>
+		this.#fail(failureOf(this.#parts.call, error, this.#parts.wire));
 
 	/** The handler's values; `undefined` when the stream has ended or the input is invalid. */
 	async #open(): Promise<AsyncIterator<unknown> | undefined> {
@@ -142,10 +152,16 @@ export class StreamingResult implements AsyncIterableIterator<unknown>, Expiring
 		return this.#inCall(() => (values as AsyncIterable<unknown>)[Symbol.asyncIterator]());
 	}
 
-	async #deliver(value: unknown): Promise<void> {
+	#check(value: unknown): void {
+		const checked = checkWhole(this.#parts.call.operation.output as WireSchema, value);
+		if (checked instanceof Promise)
+			checked.then((later) => this.#deliver(value, later)).catch(this.#threw);
+		else this.#deliver(value, checked);
+	}
+
+	#deliver(value: unknown, checked: Checked): void {
 		const { operation } = this.#parts.call;
 		const output = operation.output as WireSchema;
-		const checked: Checked = await checkWhole(output, value);
 		if (checked.issues !== undefined) {
 			this.#fail(invalid('FLOTILLA_OUTPUT_INVALID', operation, 'A value', checked.issues));
 			return;
@@ -192,6 +208,9 @@ export class StreamingResult implements AsyncIterableIterator<unknown>, Expiring
 
 	#inCall<T>(work: () => T): T {
 		const { asCaller, call } = this.#parts;
-		return asCaller(() => runInContext(call, work, undefined, undefined));
+		this.#asHandler ??= asCaller(() =>
+			runInContext(call, captureAsyncContext, undefined, undefined),
+		);
+		return this.#asHandler(work);
 	}
 }

@@ -3,6 +3,7 @@ import { FRAME_HEAD_BYTES, framed, type GrpcStatus, onlyFrame } from '@flotilla/
 import type { LastingParts } from '../handler-parts.ts';
 import type { RequestContext, ResponseHeaders } from '../request-context.ts';
 import { streamHeaders } from '../responses/stream-headers.ts';
+import { TurnWriter } from '../responses/turn-writer.ts';
 import { connectErrorOf } from './problem-status.ts';
 import { decompressed } from './request-message.ts';
 import { fromBase64, type WebProtocol } from './web-protocols.ts';
@@ -12,6 +13,7 @@ export class WebCall {
 	readonly context: RequestContext;
 	readonly protocol: WebProtocol;
 	readonly #parts: LastingParts;
+	#writer: TurnWriter | undefined;
 
 	constructor(context: RequestContext, protocol: WebProtocol, parts: LastingParts) {
 		this.context = context;
@@ -62,8 +64,9 @@ export class WebCall {
 		const { response, unsent } = this.context;
 		const { fleet, limits } = this.#parts;
 		if (response.destroyed) return false;
+		this.#writer ??= new TurnWriter(response);
 		return (
-			response.write(this.#encoded(framed(message))) ||
+			this.#writer.write(this.#encoded(framed(message))) ||
 			unsent.drained(fleet.host.clock, limits.stallTimeoutMs)
 		);
 	}
@@ -71,6 +74,7 @@ export class WebCall {
 	/** Ends a stream that has begun; without a status, it has succeeded. */
 	end(status?: GrpcStatus): void {
 		const last = this.protocol.lastFrame?.(status);
+		this.#writer?.flush();
 		if (!this.context.response.destroyed) this.context.response.end(last && this.#encoded(last));
 	}
 

@@ -110,18 +110,21 @@ export class OpenStream implements AsyncIterableIterator<unknown> {
 		return this;
 	}
 
-	async #next(): Promise<IteratorResult<unknown>> {
-		try {
-			const next = await this.#reader.next();
-			// A stream that was closed in the meantime has ended for its reader too.
-			if (this.#failure !== undefined) throw this.#failure;
-			if (next.done) this.#close();
-			return next;
-		} catch (error) {
-			this.#close();
-			throw error;
-		}
+	#next(): Promise<IteratorResult<unknown>> {
+		return this.#reader.next().then(this.#pass, this.#reject);
 	}
+
+	readonly #pass = (next: IteratorResult<unknown>): IteratorResult<unknown> => {
+		// A stream that was closed in the meantime has ended for its reader too.
+		if (this.#failure !== undefined) this.#reject(this.#failure);
+		if (next.done) this.#close();
+		return next;
+	};
+
+	readonly #reject = (error: unknown): never => {
+		this.#close();
+		throw error;
+	};
 
 	#close(): void {
 		this.#expiry?.cancel();

@@ -15,6 +15,10 @@ const ALLOWED: Readonly<Record<string, string>> = {
 		'follows a chain of calls, never crosses processes',
 	'packages/flotilla/src/database/rows/row-decoding.ts decoders':
 		'a pure function of a schema, kept',
+	'packages/flotilla/src/database/rows/row-objects.ts builders':
+		'a pure function of a list of columns, kept',
+	'packages/flotilla/src/contract/validator.ts compiler':
+		'no simulation sets it, and a compiled schema has the same results',
 	'packages/flotilla/src/features/event-sourcing/aggregate.ts wireSchemas':
 		'a pure function of a schema, kept',
 	'packages/flotilla/src/contract/unknown-fields.ts leavesOfNode':

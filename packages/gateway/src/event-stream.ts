@@ -34,14 +34,20 @@ export async function writeEvents(
 	});
 	response.flushHeaders();
 	const writer = new TurnWriter(response);
-	const drained = (): Promise<boolean> => unsent.drained(clock, limits.stallTimeoutMs);
+	let draining: Promise<boolean> | undefined;
+	const drained = (): Promise<boolean> => {
+		draining ??= unsent.drained(clock, limits.stallTimeoutMs).finally(() => {
+			draining = undefined;
+		});
+		return draining;
+	};
 	let quietSinceMs = clock.monotonicMs();
 	const beat = (): void => {
 		const quietMs = clock.monotonicMs() - quietSinceMs;
 		const isDue = quietMs >= limits.heartbeatMs;
 		timer = clock.setTimer(limits.heartbeatMs - (isDue ? 0 : quietMs), beat);
 		if (response.destroyed) stream.return?.().catch(() => {});
-		else if (isDue && !response.writableNeedDrain && !writer.write(': alive\n\n')) void drained();
+		else if (isDue && (response.writableNeedDrain || !writer.write(': alive\n\n'))) void drained();
 	};
 	let timer = clock.setTimer(limits.heartbeatMs, beat);
 	try {

@@ -28,8 +28,12 @@ export function storedForm(schema: WireSchema, given: unknown, checked: unknown)
 
 /** Whether a schema may change a value although both forms have one type: euros to cents, for example. */
 function mayConvert(schema: WireSchema): boolean {
-	if (!converting.has(schema)) converting.set(schema, !lacksConversions(schema.schema));
-	return converting.get(schema) as boolean;
+	let known = converting.get(schema);
+	if (known === undefined) {
+		known = !lacksConversions(schema.schema);
+		converting.set(schema, known);
+	}
+	return known;
 }
 
 /** Whether a schema returns one of its outputs unchanged. Only then may a message carry it, because its consumer checks it again. */

@@ -46,9 +46,12 @@ export class TurnWriter {
 		this.#pieces = [];
 		this.#length = 0;
 		if (this.#response.destroyed || this.#response.writableEnded) return false;
-		return this.#response.write(
-			typeof pieces[0] === 'string' ? pieces.join('') : Buffer.concat(pieces as Uint8Array[]),
-		);
+		// A socket takes several times as long to encode a long text itself.
+		const chunk =
+			typeof pieces[0] === 'string'
+				? Buffer.from(pieces.join(''))
+				: Buffer.concat(pieces as Uint8Array[]);
+		return this.#response.write(chunk);
 	}
 
 	readonly #endTurn = (): void => {

@@ -85,14 +85,15 @@ function problemsOf(issues: readonly StandardSchemaV1.Issue[]): string {
 }
 
 function convert(column: Column, given: unknown): unknown {
-	if (isTypedText(given)) return convertTyped(column, given);
+	if (typeof given === 'string') return column.json ? parseJson(column, given) : given;
 	if (typeof given === 'number') {
 		if (column.text && (Number.isSafeInteger(given) || !Number.isFinite(given)))
 			return String(given);
 		if (column.bigint && Number.isSafeInteger(given)) return BigInt(given);
+		return column.boolean && (given === 0 || given === 1) ? given === 1 : given;
 	}
-	if (column.json && typeof given === 'string') return parseJson(column, given);
-	if (column.boolean && (given === 0 || given === 1)) return given === 1;
+	if (typeof given !== 'object') return given;
+	if (isTypedText(given)) return convertTyped(column, given);
 	if (column.base64 && given instanceof Uint8Array) return toBase64(given);
 	return given;
 }

@@ -10,4 +10,5 @@ export {
 	type TargetArguments,
 } from './admin/operations-port.ts';
 export { found } from './admin/print-page.ts';
+export { followSecret } from './config/follow-secret.ts';
 export { type FleetProcess, processesOf, replace } from './up/fleet-process.ts';

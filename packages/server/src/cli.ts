@@ -15,7 +15,6 @@ export { addressOf } from './config/address.ts';
 export { listOfVariables, loadEnvFiles } from './config/env-file.ts';
 export { fileVersion } from './config/file-version.ts';
 export { addFlags, configNamed, type Flags, flagsOf, partFlags } from './config/flags.ts';
-export { followSecret } from './config/follow-secret.ts';
 export { WatchedFiles } from './config/watched-files.ts';
 export { exitCodes } from './exit-codes.ts';
 export { linesOf } from './lines.ts';

@@ -1,6 +1,5 @@
 import { duration, exitCodes, Interruption, printRows, UsageError } from '@flotilla/server/cli';
-import { serverEvents } from 'flotilla/client';
-import { parseForeignJson, roundingProblem } from 'flotilla/internal';
+import { parseForeignJson, roundingProblem, serverEvents } from 'flotilla/internal/commands';
 import { boundedBytes, boundedText } from './bounded-text.ts';
 import { type DescribedOperation, findOperation, operationsOf } from './openapi-operations.ts';
 import { type CallRequest, requestOf } from './request.ts';

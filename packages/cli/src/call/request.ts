@@ -1,6 +1,5 @@
 import { UsageError } from '@flotilla/server/cli';
-import { contractMediaType, tokenHeader } from 'flotilla/client';
-import { routeTagOf } from 'flotilla/internal';
+import { contractMediaType, routeTagOf, tokenHeader } from 'flotilla/internal/commands';
 import type { DescribedOperation } from './openapi-operations.ts';
 
 /** The arguments for `fetch`. */

@@ -1,6 +1,6 @@
 import { paint, UsageError } from '@flotilla/server/cli';
 import type { Command } from 'commander';
-import { type ErrorCode, errorTable } from 'flotilla';
+import { type ErrorCode, errorTable } from 'flotilla/internal/commands';
 
 const allCodes = Object.keys(errorTable) as ErrorCode[];
 const effects = {

@@ -1,5 +1,5 @@
 import type { Contract } from 'flotilla';
-import { basePathOf } from 'flotilla/internal';
+import { basePathOf } from 'flotilla/internal/commands';
 import type { Settings } from '../config/config.ts';
 
 /** The addresses of a gateway. */

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { setImmediate } from 'node:timers/promises';
 import { openTestGateway } from './testing-gateway.ts';
 
 const get = (path: string): string => `GET ${path} HTTP/1.1\r\nhost: gateway\r\n\r\n`;
@@ -58,6 +59,19 @@ test('with a long idleLingerMs, a late request gets a response, and that ends th
 	connection.write(get('/v1/probe/last'));
 	assert.equal((await connection.response()).headers.get('connection'), 'close');
 	connection[Symbol.dispose]();
+	await closing;
+});
+
+test('with an idleLingerMs of 0, it stops accepting at once, and still responds to a call in flight', async () => {
+	await using hasty = await openTestGateway({ limits: { idleLingerMs: 0 } });
+	using connection = await hasty.connect();
+	connection.write(get('/v1/held/a'));
+	await hasty.handlers.begun('a');
+	const closing = hasty.gateway.close();
+	await setImmediate();
+	await assert.rejects(hasty.connect(), { code: 'ECONNREFUSED' });
+	hasty.handlers.release('a');
+	assert.equal((await connection.response()).status, 200);
 	await closing;
 });
 

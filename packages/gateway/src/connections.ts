@@ -87,6 +87,7 @@ export class Connections {
 	 * Clients that keep connecting cannot delay the end for long.
 	 */
 	async acceptWaiting(): Promise<void> {
+		if (this.#limits.idleLingerMs === 0) return;
 		const { acceptLingerMs, acceptLingerMaxMs, acceptDelayMs } = fixedLimits;
 		let before = -1;
 		for (let waitedMs = 0; waitedMs < acceptLingerMaxMs; waitedMs += acceptDelayMs) {

@@ -165,12 +165,12 @@ const ownLimits = {
 			'How long an idle connection or WebSocket stays open. It must be longer than that of a load balancer in front.',
 	},
 	idleLingerMs: {
-		min: 100,
+		min: 0,
 		default: 100,
 		max: 600_000,
 		unit: 'ms',
 		description:
-			'How long a closing gateway waits for a last request on idle connections, at most `drainMs`. Its response closes the connection without a race.',
+			'How long a closing gateway waits for a last request on idle connections, at most `drainMs`. Its response closes the connection without a race. With 0 it waits for no new connections either, so a request on its way may fail.',
 	},
 	heartbeatMs: {
 		min: 100,

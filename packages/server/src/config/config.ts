@@ -348,7 +348,7 @@ export interface LimitsConfig {
 	readonly requestTimeoutMs?: number | undefined;
 	/** How long an idle connection or WebSocket stays open. It must be longer than that of a load balancer in front. Must be an integer from 100 to 600000. Default: `65000`. Variable: `FLOTILLA_LIMITS_KEEP_ALIVE_TIMEOUT_MS`. */
 	readonly keepAliveTimeoutMs?: number | undefined;
-	/** How long a closing gateway waits for a last request on idle connections, at most `drainMs`. Its response closes the connection without a race. Must be an integer from 100 to 600000. Default: `100`. Variable: `FLOTILLA_LIMITS_IDLE_LINGER_MS`. */
+	/** How long a closing gateway waits for a last request on idle connections, at most `drainMs`. Its response closes the connection without a race. With 0 it waits for no new connections either, so a request on its way may fail. Must be an integer from 0 to 600000. Default: `100`. Variable: `FLOTILLA_LIMITS_IDLE_LINGER_MS`. */
 	readonly idleLingerMs?: number | undefined;
 	/** Interval between heartbeats on a quiet event stream. Must be an integer from 100 to 300000. Default: `15000`. Variable: `FLOTILLA_LIMITS_HEARTBEAT_MS`. */
 	readonly heartbeatMs?: number | undefined;

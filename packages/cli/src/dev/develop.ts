@@ -1,5 +1,4 @@
 import {
-	AppChild,
 	addressLines,
 	type Ended,
 	Interruption,
@@ -10,7 +9,8 @@ import {
 	WatchedFiles,
 } from '@flotilla/server/cli';
 import { LogView } from 'flotilla/internal';
-import { type DevMessage, type DevRequest, DRAIN_MS, type RunningMessage } from './messages.ts';
+import { DevChild } from './dev-child.ts';
+import { type DevRequest, DRAIN_MS, type RunningMessage } from './messages.ts';
 
 /** How many of the changed files a message names. */
 const FILES_NAMED = 3;
@@ -19,7 +19,8 @@ const FILES_NAMED = 3;
 const CLOSE_MS = 3_000;
 
 /**
- * Runs an app in a child process, and restarts it after each change of a loaded file.
+ * Runs an app in a child process, and restarts it after each change of a loaded file. A spare process loads the platform
+ * in advance, and begins only when its predecessor has ended.
  *
  * @returns The exit code, after a signal to stop.
  * @throws {UsageError} No app was found.
@@ -34,42 +35,54 @@ export async function develop(request: DevRequest, json: boolean): Promise<numbe
 	const log = json ? undefined : new LogView(write);
 	let { flags } = request;
 	let reported: RunningMessage | undefined;
+	let spare: DevChild | undefined;
+	const prepareSpare = (): void => {
+		spare ??= new DevChild({ ...request, flags, isSpare: true });
+	};
+	await using end = new AsyncDisposableStack();
+	end.defer(() => spare?.process.stop('SIGKILL', CLOSE_MS));
+	let changes = files.changes();
 	for (;;) {
 		const used = new Set<string>();
 		let isRunning = false;
-		const onMessage = (message: DevMessage): void => {
-			if (message.kind === 'file') {
-				used.add(message.path);
-				files.use(message.path, message.version);
-				return;
-			}
-			isRunning = true;
-			if (message.kind === 'script') return;
-			const { chosenPort } = message;
-			// Keeps the port, so that browsers and terminals need no new address after each change.
-			if (chosenPort !== undefined) flags = { ...flags, port: String(chosenPort) };
-			console.log(json ? jsonOf(message) : greeting(message, reported));
-			reported = message;
-		};
-		const child = new AppChild<DevMessage>({
-			entry: new URL('./child', import.meta.url),
-			request: { ...request, flags },
-			onMessage,
+		const next = spare ?? new DevChild({ ...request, flags, isSpare: false });
+		spare = undefined;
+		next.begin({
+			onMessage: (message) => {
+				if (message.kind === 'file') {
+					used.add(message.path);
+					files.use(message.path, message.version);
+					return;
+				}
+				isRunning = true;
+				if (message.kind === 'running') {
+					const { chosenPort } = message;
+					// Keeps the port, so that browsers and terminals need no new address after each change.
+					if (chosenPort !== undefined) flags = { ...flags, port: String(chosenPort) };
+					console.log(json ? jsonOf(message) : greeting(message, reported));
+					reported = message;
+				}
+				prepareSpare();
+			},
 			onErrorOutput: (text) => (log === undefined ? write(text) : log.push(text)),
 		});
+		const child = next.process;
 		interruption.onImpatience = () => child.kill();
-		const ended = child.ended.then((how) => ({ how }));
-		const changes = files.changes();
-		const first = await Promise.race([ended, changes, stopped]);
+		const first = await Promise.race([child.ended.then((how) => ({ how })), changes, stopped]);
 		const stopMs = (reported?.drainMs ?? DRAIN_MS) + CLOSE_MS;
 		if (typeof first === 'string') await child.stop(first, stopMs);
-		else if ('how' in first) reportEnd(first.how, isRunning);
-		else await child.stop('SIGTERM', stopMs);
+		else if (!('how' in first)) await child.stop('SIGTERM', stopMs);
+		else if (!next.hasBegun) continue;
+		else {
+			reportEnd(first.how, isRunning);
+			prepareSpare();
+		}
 		log?.end();
 		if (isRunning) files.keepOnly(used);
-		const next = await Promise.race([stopped, changes]);
-		if (typeof next === 'string') return interruption.endCode;
-		note(`${namesOf(next)} changed.`);
+		const changed = await Promise.race([stopped, changes]);
+		if (typeof changed === 'string') return interruption.endCode;
+		note(`${namesOf(changed)} changed.`);
+		changes = files.changes();
 	}
 }
 

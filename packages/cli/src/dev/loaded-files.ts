@@ -6,16 +6,17 @@ import { fileVersion } from '@flotilla/server/cli';
 
 /**
  * Reports each file that this process loads as a module from now on, and each one that it could not
- * find. Leaves out installed packages, which nobody edits. Also reports what `migrationsFrom` and the
- * loader read.
+ * find. Also reports what `migrationsFrom` and the loader read.
  *
  * @param report Gets the version from before the file was read, so that no later change is missed.
  */
-export function reportLoadedFiles(report: (path: string, version: string) => void): void {
+export function reportLoadedFiles(
+	report: (path: string, version: string, isInstalled?: boolean) => void,
+): void {
 	const notify = (url: string | undefined): void => {
-		if (url === undefined || !url.startsWith('file:') || url.includes('/node_modules/')) return;
+		if (url === undefined || !url.startsWith('file:')) return;
 		const path = fileURLToPath(url);
-		report(path, fileVersion(path));
+		report(path, fileVersion(path), url.includes('/node_modules/'));
 	};
 	for (const name of ['flotilla:migration-path', consultedPaths.name]) {
 		subscribe(name, (path) => report(path as string, fileVersion(path as string)));

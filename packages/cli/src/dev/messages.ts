@@ -3,7 +3,7 @@ import type { Flags, GatewayAddresses } from '@flotilla/server/cli';
 /** The default of `limits.drainMs` in development, so that an open stream delays a restart only briefly. */
 export const DRAIN_MS = 2_000;
 
-/** The request to the child process, as JSON in its first argument. */
+/** The arguments of `flotilla dev`. */
 export interface DevRequest {
 	/** The path as typed. */
 	readonly path: string | undefined;
@@ -14,9 +14,16 @@ export interface DevRequest {
 	readonly envFiles: readonly string[] | undefined;
 }
 
+/** The request to the child process, as JSON in its first argument. */
+export interface ChildRequest extends DevRequest {
+	/** Whether it waits for a message before it loads the app. It answers with `begun`, or ends. */
+	readonly isSpare: boolean;
+}
+
 /** A message from the child process. */
 export type DevMessage =
 	| { readonly kind: 'file'; readonly path: string; readonly version: string }
+	| { readonly kind: 'begun' }
 	| { readonly kind: 'script' }
 	| ({ readonly kind: 'running' } & RunningMessage);
 

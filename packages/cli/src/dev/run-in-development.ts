@@ -76,7 +76,8 @@ async function start(
 				app,
 				host,
 				cpus: 1,
-				limits: { drainMs: DRAIN_MS, ...settings.limits },
+				// No load balancer has to notice the end, and no other instance takes over.
+				limits: { drainMs: DRAIN_MS, idleLingerMs: 0, ...settings.limits },
 				...(isLocal && { auth: { verifier }, description }),
 			},
 			{ environment: {} },

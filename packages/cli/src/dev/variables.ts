@@ -17,15 +17,13 @@ import type { DevRequest } from './messages.ts';
  * @param watch Gets each file before it is read, also a missing `.env`.
  */
 export async function loadVariables(
-	{ path, flags, envFiles }: DevRequest,
+	request: DevRequest,
 	watch: (path: string, version: string) => void,
 ): Promise<void> {
 	try {
-		const wanted = envFiles?.map((one) => resolve(one)) ?? [
-			join(projectOf(path, flags).directory, '.env'),
-		];
+		const wanted = filesOfVariables(request);
 		for (const file of wanted) watch(file, fileVersion(file));
-		const files = envFiles === undefined ? wanted.filter(isPresent) : wanted;
+		const files = request.envFiles === undefined ? wanted.filter(isPresent) : wanted;
 		const added = await loadEnvFiles(files);
 		const names = files.map((file) => shownPath(file)).join(', ');
 		if (added.length > 0) console.error(`From ${names}: ${listOfVariables(added)}`);
@@ -34,6 +32,11 @@ export async function loadVariables(
 		console.error(`error: ${error.message}`);
 		process.exit(1);
 	}
+}
+
+/** @throws {UsageError} No app was found. */
+export function filesOfVariables({ path, flags, envFiles }: DevRequest): readonly string[] {
+	return envFiles?.map((one) => resolve(one)) ?? [join(projectOf(path, flags).directory, '.env')];
 }
 
 /** @throws {UsageError} Another user may have written it, and could name the modules to run. */

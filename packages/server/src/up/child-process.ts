@@ -68,6 +68,11 @@ export class AppChild<Message> {
 		clearTimeout(late);
 	}
 
+	/** Sends a message to its `process.on('message')`. A child that has ended misses it, which `ended` reports. */
+	send(message: string): void {
+		this.#process.send(message, () => {});
+	}
+
 	kill(): void {
 		this.#process.kill('SIGKILL');
 	}

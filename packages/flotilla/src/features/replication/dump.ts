@@ -26,10 +26,15 @@ export function empty(connection: SqliteConnection): void {
 	}
 }
 
+/** Whether a table has ever had `autoincrement`. */
+export function hasSequences(connection: SqliteConnection): boolean {
+	const exists = `select 1 from sqlite_schema where name = 'sqlite_sequence'`;
+	return connection.prepare(exists).all([]).length > 0;
+}
+
 /** SQL that sets the counters of `autoincrement` to their current values. Changesets lack them. */
 export function sequencesOf(connection: SqliteConnection): string {
-	const exists = `select 1 from sqlite_schema where name = 'sqlite_sequence'`;
-	if (connection.prepare(exists).all([]).length === 0) return '';
+	if (!hasSequences(connection)) return '';
 	const select = `select group_concat(format('(%Q,%d)', name, seq) order by name) as list from sqlite_sequence where seq > 0`;
 	const list = connection.prepare(select).all([])[0]?.list;
 	return list ? `delete from sqlite_sequence; insert into sqlite_sequence values ${list}` : '';

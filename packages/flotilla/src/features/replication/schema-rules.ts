@@ -103,11 +103,18 @@ export function checkDropped(connection: SqliteConnection): void {
 	throw unreplicable(`to drop ${child.parent}, to which ${child.name} refers. Drop that one first`);
 }
 
+const MAY_DEFER = `t.type = 'table' and lower(t.sql) like '%initially%deferred%'`;
+
+/** Whether `checkForeignKeys` has a table to check. */
+export function mayDeferForeignKeys(connection: SqliteConnection): boolean {
+	return connection.prepare(`select 1 from sqlite_schema t where ${MAY_DEFER}`).all([]).length > 0;
+}
+
 /** Checks deferred foreign keys, which SQLite would check at COMMIT: after the decision. */
 export function checkForeignKeys(connection: SqliteConnection): void {
 	const select = `
 		select t.name from sqlite_schema t, pragma_foreign_key_check(t.name)
-		where t.type = 'table' and lower(t.sql) like '%initially%deferred%' limit 1`;
+		where ${MAY_DEFER} limit 1`;
 	const [table] = connection.prepare(select).all([]);
 	if (table === undefined) return;
 	const message = `A deferred foreign key of the table ${table.name} rejected a transaction.`;

@@ -1,12 +1,21 @@
 import { enforceForeignKeys } from '../../database/sqlite/foreign-keys.ts';
-import type { ChangesetConnection } from '../../database/sqlite/sqlite-connection.ts';
+import type {
+	ChangesetConnection,
+	SqliteStatement,
+} from '../../database/sqlite/sqlite-connection.ts';
 import { SqliteDatabase, type SqliteFile } from '../../database/sqlite/sqlite-database.ts';
 import { isConstraint, isDiskFailure, isFatal } from '../../database/sqlite/sqlite-errors.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
-import { dump, empty, sequencesOf } from './dump.ts';
+import { dump, empty, hasSequences, sequencesOf } from './dump.ts';
 import type { Changes, Step } from './entry.ts';
 import { replicationLimits } from './limits.ts';
-import { checkForeignKeys, guardTables, tablesOf, unreplicable } from './schema-rules.ts';
+import {
+	checkForeignKeys,
+	guardTables,
+	mayDeferForeignKeys,
+	tablesOf,
+	unreplicable,
+} from './schema-rules.ts';
 
 /** Decided changes, with the index of their entry. */
 export interface Numbered {
@@ -34,6 +43,11 @@ export class Store {
 	readonly #successors = new Map<number, number>();
 	/** The id of the changes in the open transaction that waits for its decision. */
 	#staged: string | undefined;
+	/** Whether the connection is known to skip the checks of constraints. Each change of that recompiles its statements. */
+	#skipsChecks = false;
+	/** Whether the committed schema needs no more than changesets: see `#isPlain`. `undefined` after SQL has run. */
+	#hasPlainSchema: boolean | undefined;
+	readonly #setIndex: SqliteStatement;
 
 	/**
 	 * Rejects a file that was copied from a single process: the other members would silently lack its rows.
@@ -57,6 +71,7 @@ export class Store {
 		guardTables(this.#writer);
 		this.#writer.exec('pragma synchronous = normal');
 		this.#index = this.#storedIndex();
+		this.#setIndex = this.#writer.prepare('update flotilla_applied set entry = ?1');
 	}
 
 	/** The index of the last entry that has changed this copy. */
@@ -73,6 +88,7 @@ export class Store {
 	hold(): Promise<() => void> {
 		return new Promise((resolve, reject) => {
 			const held = (): Promise<void> => {
+				this.#skipsChecks = false;
 				enforceForeignKeys(this.#writer, true);
 				this.#writer.exec('pragma ignore_check_constraints = off');
 				return new Promise((release) => resolve(release));
@@ -90,12 +106,13 @@ export class Store {
 	 */
 	stage(id: string, recorded: readonly Step[]): readonly Step[] {
 		try {
-			if (recorded.length > 0) checkForeignKeys(this.#writer);
-			const sequences = sequencesOf(this.#writer);
+			const isPlain = this.#isPlain(recorded);
+			if (!isPlain && recorded.length > 0) checkForeignKeys(this.#writer);
+			const sequences = isPlain ? '' : sequencesOf(this.#writer);
 			this.#rollBack();
 			this.#begin();
 			this.#run(recorded);
-			const rest = sequencesOf(this.#writer) === sequences ? [] : [sequences];
+			const rest = isPlain || sequencesOf(this.#writer) === sequences ? [] : [sequences];
 			this.#run(rest);
 			this.#staged = id;
 			return [...recorded, ...rest];
@@ -121,8 +138,8 @@ export class Store {
 		if (effective.length === 0) return;
 		const commit = (missing: readonly Changes[]): void => {
 			for (const { steps } of missing) this.#run(steps);
-			this.#writer.prepare('update flotilla_applied set entry = ?1').run([BigInt(index)]);
-			this.#commit();
+			this.#setIndex.run([BigInt(index)]);
+			this.#commit(index);
 			for (const changes of effective) this.onChange(changes);
 		};
 		if (effective[0]?.id === this.#staged) return commit(effective.slice(1));
@@ -152,10 +169,11 @@ export class Store {
 	restore(statements: AsyncIterable<string> | Iterable<string>): Promise<void> {
 		return this.local.withWriter(async () => {
 			this.#begin();
+			this.#hasPlainSchema = undefined;
 			empty(this.#writer);
 			for await (const sql of statements) this.#writer.exec(sql);
 			guardTables(this.#writer);
-			this.#commit();
+			this.#commit(this.#storedIndex());
 			this.onChange();
 			this.local.purge();
 		});
@@ -178,24 +196,37 @@ export class Store {
 		return this.#writer.prepare('pragma quick_check(1)').all([])[0]?.quick_check === 'ok';
 	}
 
+	/** Whether the open transaction has neither a deferred foreign key to check nor a counter of `autoincrement` to copy. */
+	#isPlain(recorded: readonly Step[]): boolean {
+		if (recorded.some((step) => typeof step === 'string')) return false;
+		this.#hasPlainSchema ??= !hasSequences(this.#writer) && !mayDeferForeignKeys(this.#writer);
+		return this.#hasPlainSchema;
+	}
+
 	#begin(): void {
+		if (!this.#skipsChecks) this.#skipChecks();
+		this.#writer.exec('begin immediate');
+		this.#skipsChecks = true;
+	}
+
+	#skipChecks(): void {
 		// Changesets have the rows that cascades changed, so these must not run again.
 		enforceForeignKeys(this.#writer, false);
 		// The transaction has passed the checks. One that reads the time could fail later, at every member.
 		this.#writer.exec('pragma ignore_check_constraints = on');
-		this.#writer.exec('begin immediate');
 	}
 
 	#run(steps: readonly Step[]): void {
 		for (const step of steps) {
-			if (typeof step === 'string') this.#writer.exec(step);
-			else this.#writer.applyChanges(step);
+			if (typeof step === 'string') {
+				this.#hasPlainSchema = undefined;
+				this.#writer.exec(step);
+			} else this.#writer.applyChanges(step);
 		}
 		if (steps.some((step) => typeof step === 'string')) guardTables(this.#writer);
 	}
 
-	#commit(): void {
-		const index = this.#storedIndex();
+	#commit(index: number): void {
 		this.#staged = undefined;
 		this.#writer.exec('commit');
 		this.#index = index;

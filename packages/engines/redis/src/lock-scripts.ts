@@ -1,9 +1,8 @@
 // `queues` has all claims as "LOCK TOKEN ID JSON" with one score, so Redis sorts them by lock and token. `entries` finds
-// a claim by its id, and `expiries` by its end. Each script first drops the expired claims.
-const START = `
+// a claim by its id, and `expiries` by its end.
+const QUEUES = `
 local queues, entries, expiries, counter = unpack(KEYS)
-local time = redis.call('time')
-local now = time[1] * 1000 + math.floor(time[2] / 1000)
+local id, lock, lasts, json = unpack(ARGV)
 local function first(lock)
 	local entry = redis.call('zrangebylex', queues, '[' .. lock .. ' ', '(' .. lock .. '!', 'limit', 0, 1)[1]
 	return entry and entry:match('^%S+ %S+ (%S+)')
@@ -17,8 +16,13 @@ local function drop(id)
 	local successor = first(entry:match('^%S+'))
 	if successor then redis.call('publish', queues, successor) end
 end
+`;
+
+/** Drops the expired claims, before a script looks at any. */
+const START = `${QUEUES}
+local time = redis.call('time')
+local now = time[1] * 1000 + math.floor(time[2] / 1000)
 for _, id in ipairs(redis.call('zrangebyscore', expiries, 0, now)) do drop(id) end
-local id, lock, lasts, json = unpack(ARGV)
 `;
 
 /** The ends of the names of the keys that every script gets. The first is also the channel that wakes waiters. */
@@ -43,7 +47,8 @@ export const RENEW: string = `${START}
 redis.call('zadd', expiries, 'xx', now + lasts, id)
 return redis.call('hexists', entries, id)`;
 
-export const RELEASE: string = `${START} drop(id)`;
+/** Leaves expired claims to the polls of the waiters behind them. */
+export const RELEASE: string = `${QUEUES} drop(id)`;
 
 /** Returns the members of `queues`. */
 export const LIST: string = `${START} return redis.call('zrange', queues, 0, -1)`;

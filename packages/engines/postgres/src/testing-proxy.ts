@@ -18,6 +18,8 @@ export interface PostgresProxy extends Disposable {
 	readonly url: string;
 	/** How often the clients have sent something, also without waiting for a response. */
 	readonly packets: number;
+	/** The completed statements that `traffic` leaves out, such as `BEGIN` and `COMMIT`. */
+	readonly controls: number;
 	traffic(): Traffic;
 	/** Causes a fault once, when a client sends the word. */
 	breakAt(word: string, fault: Fault): void;
@@ -40,6 +42,7 @@ export async function openPostgresProxy(url: string, delayMs = 0): Promise<Postg
 	const traffic: Traffic = { roundTrips: 0, statements: 0, rollbacks: 0 };
 	const clients = new Set<Socket>();
 	let packets = 0;
+	let controls = 0;
 	let inventsIds = false;
 	let planned: { readonly word: string; readonly fault: Fault } | undefined;
 	const faultOf = (bytes: Buffer): Fault | undefined => {
@@ -59,7 +62,7 @@ export async function openPostgresProxy(url: string, delayMs = 0): Promise<Postg
 				server.destroy();
 			});
 		}
-		const counter = new ConnectionCounter(traffic);
+		const counter = new ConnectionCounter(traffic, () => controls++);
 		let isCutAtResponse = false;
 		client.on('data', (bytes: Buffer) => {
 			packets++;
@@ -87,6 +90,9 @@ export async function openPostgresProxy(url: string, delayMs = 0): Promise<Postg
 		get packets() {
 			return packets;
 		},
+		get controls() {
+			return controls;
+		},
 		traffic: () => ({ ...traffic }),
 		breakAt: (word, fault) => {
 			planned = { word, fault };
@@ -104,13 +110,15 @@ export async function openPostgresProxy(url: string, delayMs = 0): Promise<Postg
 /** Adds the traffic of one connection to the totals. */
 class ConnectionCounter {
 	readonly #traffic: Traffic;
+	readonly #onControl: () => void;
 	#unread: Buffer = Buffer.alloc(0);
 	#awaitsResponse = false;
 	#requestedTls = false;
 	/** Whether an error has already counted as the rollback of the current transaction. */
 	#hasFailed = false;
 
-	constructor(traffic: Traffic) {
+	constructor(traffic: Traffic, onControl: () => void) {
+		this.#onControl = onControl;
 		this.#traffic = traffic;
 	}
 
@@ -139,7 +147,8 @@ class ConnectionCounter {
 			this.#hasFailed = true;
 		} else if (type === 'C') {
 			const tag = body.toString('latin1');
-			if (!TRANSACTION_CONTROL.test(tag)) this.#traffic.statements++;
+			if (TRANSACTION_CONTROL.test(tag)) this.#onControl();
+			else this.#traffic.statements++;
 			if (tag.startsWith('ROLLBACK') && !this.#hasFailed) this.#traffic.rollbacks++;
 			this.#hasFailed = false;
 		} else if (type === 'Z' && body.toString('latin1') === 'I') {

@@ -14,7 +14,7 @@ const parts = {
 	replicated: ['tests/topologies/calls/replicated.long.test.ts --services'],
 	simulations: [`${sim} . --random --seeds 2000`],
 	states: ['tests/soak/states.ts'],
-	benchmarks: ['scripts/engines.mjs postgres -- node benchmarks/src/main.ts all --smoke'],
+	benchmarks: ['scripts/engines.mjs postgres pgbouncer -- node benchmarks/src/main.ts all --smoke'],
 	blind: ['tests/blind/main.ts'],
 	generated: ['packages/cli/templates/app', 'examples/plain-shop', 'examples/shop/app'].map(
 		(project) => `${sim} ${project}/src/app.ts --seeds 200 --strict`,

@@ -1,20 +1,33 @@
-// `npm run bench -- NAME [--json] [--alone] [--brief] [--ratio TEXT] [--smoke | --write]`; NAME is a bench or `all`.
+// `npm run bench -- NAME [OPTIONS]`; NAME is a bench or `all`.
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename } from 'node:path';
 import { parseArgs } from 'node:util';
 import { bench as append } from './append.ts';
 import { bench as balancing } from './balancing.ts';
 import { bench as checkout } from './checkout.ts';
+import { bench as checkoutSqlite } from './checkout-sqlite.ts';
 import { bench as consensus } from './consensus.ts';
+import { survey as everyday } from './everyday.ts';
 import { bench as gateway } from './gateway.ts';
 import { bench as graphql } from './graphql.ts';
 import { bench as grpc } from './grpc.ts';
-import { type Bench, withBudgetsOnly, withoutPeers, withSubjectsOf } from './harness/bench.ts';
+import {
+	type Bench,
+	type Chapter,
+	withBudgetsOnly,
+	withoutPeers,
+	withSubjects,
+	withSubjectsOf,
+} from './harness/bench.ts';
+import type { BenchResult } from './harness/bench-result.ts';
 import { resultsPathOf, resultsText } from './harness/document.ts';
 import { withCheckoutNumbers } from './harness/headline.ts';
+import { conditionsText } from './harness/machine.ts';
 import { withOverview } from './harness/overview.ts';
-import { fullPlan, smokePlan } from './harness/plan.ts';
-import { type BenchResult, runBench } from './harness/run-bench.ts';
+import { fullPlan, quickened, smokePlan } from './harness/plan.ts';
+import { runBench } from './harness/run-bench.ts';
+import { runSurvey, type Survey, type SurveyResult, withRows } from './harness/survey.ts';
+import { lineOf, ratioOfRow, surveyTables, surveyText } from './harness/survey-tables.ts';
 import { metricsTable, observationsTable, plainText, ratiosTable } from './harness/table.ts';
 import { runWithEngines } from './harness/with-engines.ts';
 import { bench as levels } from './levels.ts';
@@ -32,8 +45,10 @@ import { bench as subscribe } from './subscribe.ts';
 import { bench as telemetry } from './telemetry.ts';
 import { bench as twoPhase } from './two-phase.ts';
 
-const benches: readonly Bench[] = [
+const benches: readonly (Bench | Survey)[] = [
 	checkout,
+	checkoutSqlite,
+	everyday,
 	scale,
 	localCall,
 	remoteCall,
@@ -58,7 +73,7 @@ const benches: readonly Bench[] = [
 
 const DOCUMENT = 'docs/evidence/benchmarks.md';
 
-const usage = `npm run bench -- NAME [--json] [--alone] [--brief] [--ratio TEXT] [--smoke | --write]
+const usage = `npm run bench -- NAME [--json] [--alone] [--brief] [--ratio TEXT] [--only TEXT] [--quick | --smoke | --write]
 
 NAME      ${benches.map(({ name }) => name).join(', ')}, or all
 --json    one JSON object a line: a row for each subject and number of callers, what else was
@@ -67,16 +82,24 @@ NAME      ${benches.map(({ name }) => name).join(', ')}, or all
 --brief   leaves out the subjects that no budget needs, and starts a fleet once instead of five times
 --ratio   runs only the subjects of the ratios whose names contain TEXT; may be repeated. For a cold
           start it skips the long warm-up, so the other columns mean nothing
+--only    runs only the subjects, or in everyday the rows, whose names contain TEXT; may be repeated
+--quick   a first impression, with a short warm-up and few rounds
 --smoke   a short run that shows that everything works; its numbers mean nothing
 --write   replaces its file in benchmarks/results and its ratios in ${DOCUMENT},
           and for checkout the table of the README
 
+If a subject or a row fails, the others still get their results, and the exit status is 1.
 With FLOTILLA_ENGINES=auto, it first installs the servers and packages of other systems that are missing.`;
 
+/** The share of a survey's operations in a shorter run. */
+const EFFORTS = { quick: 0.3, smoke: 0.004 };
+
 interface Asked {
-	readonly chosen: readonly Bench[];
+	readonly chosen: readonly (Bench | Survey)[];
 	readonly json: boolean;
+	readonly alone: boolean;
 	readonly brief: boolean;
+	readonly quick: boolean;
 	readonly smoke: boolean;
 	/** Whether to write the results into the document. */
 	readonly write: boolean;
@@ -85,13 +108,16 @@ interface Asked {
 /** @throws {Error} The arguments do not match `usage`. */
 function parse(): Asked | 'help' {
 	const flag = { type: 'boolean', default: false } as const;
+	const texts = { type: 'string', multiple: true } as const;
 	const { values, positionals } = parseArgs({
 		allowPositionals: true,
 		options: {
 			json: flag,
 			alone: flag,
 			brief: flag,
-			ratio: { type: 'string', multiple: true },
+			ratio: texts,
+			only: texts,
+			quick: flag,
 			smoke: flag,
 			write: flag,
 			help: flag,
@@ -100,15 +126,43 @@ function parse(): Asked | 'help' {
 	if (values.help) return 'help';
 	const [name, ...more] = positionals;
 	if (name === undefined || more.length > 0) throw new Error('Name one bench, or all.');
-	const chosen = benches.filter((bench) => name === 'all' || bench.name === name);
-	if (chosen.length === 0) throw new Error(`There is no bench '${name}'.`);
-	if (values.smoke && values.write) throw new Error('A smoke run has no results to write.');
-	if (values.alone && values.write) throw new Error('Written results need the other systems.');
-	const { ratio } = values;
-	if (ratio !== undefined && values.write) throw new Error('Written results need all ratios.');
-	const narrowed = ratio === undefined ? chosen : chosen.map((bench) => withRatio(ratio, bench));
-	const needed = values.brief ? narrowed.map(withBudgetsOnly) : narrowed;
-	return { ...values, chosen: values.alone ? needed.map(withoutPeers) : needed };
+	const named = benches.filter((bench) => name === 'all' || bench.name === name);
+	if (named.length === 0) throw new Error(`There is no bench '${name}'.`);
+	const { ratio, only, brief, alone, write } = values;
+	if (values.smoke && write) throw new Error('A smoke run has no results to write.');
+	if (values.quick && write) throw new Error('A quick run has no results to write.');
+	if (alone && write) throw new Error('Written results need the other systems.');
+	if ((ratio ?? only) !== undefined && write) throw new Error('Written results need all ratios.');
+	const chosen = named.map((bench) => {
+		if ('parts' in bench) {
+			const wanted = [...(only ?? []), ...(ratio ?? [])];
+			return wanted.length === 0
+				? bench
+				: withOnly(wanted, (isWanted) => withRows(isWanted, bench));
+		}
+		let narrowed = ratio === undefined ? bench : withRatio(ratio, bench);
+		if (only !== undefined)
+			narrowed = withOnly(only, (isWanted) => withSubjects(isWanted, narrowed));
+		if (brief) narrowed = withBudgetsOnly(narrowed);
+		return alone ? withoutPeers(narrowed) : narrowed;
+	});
+	return { ...values, chosen };
+}
+
+/** @throws {Error} One of the texts is in none of the names that `narrow` asks about. */
+function withOnly<Narrowed>(
+	texts: readonly string[],
+	narrow: (isWanted: (name: string) => boolean) => Narrowed,
+): Narrowed {
+	const names: string[] = [];
+	const narrowed = narrow((name) => {
+		names.push(name);
+		return texts.some((text) => name.includes(text));
+	});
+	const unknown = texts.find((text) => !names.some((name) => name.includes(text)));
+	if (unknown !== undefined)
+		throw new Error(`None of these contains '${unknown}':\n${names.join('\n')}`);
+	return narrowed;
 }
 
 function withRatio(texts: readonly string[], bench: Bench): Bench {
@@ -151,7 +205,51 @@ function showVerified({ bench, measured, absent }: BenchResult): void {
 	}
 }
 
-async function main({ chosen, json, brief, smoke, write }: Asked): Promise<void> {
+function showSurvey(result: SurveyResult, json: boolean): void {
+	const { survey, conditions, measured, absent } = result;
+	for (const line of absent) console.error(`${survey.name}: SKIPPED ${line}`);
+	if (!json) {
+		const tables = surveyTables(result).map(([, table]) => plainText(table));
+		console.log([conditionsText(conditions), ...tables].join('\n\n'));
+		return;
+	}
+	for (const { row, costs } of measured) {
+		for (const [subject, cost] of costs) {
+			console.log(JSON.stringify({ bench: survey.name, row: row.name, subject, ...cost }));
+		}
+	}
+	const ratios = Object.fromEntries(measured.map((one) => [one.row.name, ratioOfRow(one)]));
+	console.log(JSON.stringify({ bench: survey.name, ratios, ...conditions }));
+}
+
+function onFailure({ message }: Error): void {
+	console.error(`FAILED ${message}`);
+	process.exitCode = 1;
+}
+
+/** Runs and shows a benchmark. Returns the text of its file, unless nothing was measured. */
+async function run(bench: Bench | Survey, asked: Asked): Promise<string | undefined> {
+	const { json, alone, brief, quick, smoke } = asked;
+	if ('parts' in bench) {
+		const result = await runSurvey(bench, {
+			effort: smoke ? EFFORTS.smoke : quick ? EFFORTS.quick : 1,
+			isAlone: alone,
+			onFailure,
+			onRow: (row) => console.error(`${bench.name}: ${lineOf(row)}`),
+		});
+		showSurvey(result, json);
+		return result.measured.length > 0 ? surveyText(result) : undefined;
+	}
+	const full = { ...fullPlan, ...bench.plan };
+	const plan = smoke ? smokePlan : quick ? quickened(full) : full;
+	const result = await runBench(bench, { ...plan, isBrief: brief }, onFailure);
+	showVerified(result);
+	show(result, json);
+	return result.measured.length > 0 ? resultsText(result) : undefined;
+}
+
+async function main(asked: Asked): Promise<void> {
+	const { chosen, smoke, write } = asked;
 	// A smoke run starts no engines, because it must work on any machine.
 	const wanted = new Set(smoke ? [] : chosen.flatMap((bench) => bench.engines ?? []));
 	const status = runWithEngines([...wanted]);
@@ -160,16 +258,13 @@ async function main({ chosen, json, brief, smoke, write }: Asked): Promise<void>
 		return;
 	}
 	for (const bench of chosen) {
-		const plan = smoke ? smokePlan : { ...fullPlan, ...bench.plan };
-		const result = await runBench(bench, { ...plan, isBrief: brief });
-		showVerified(result);
-		show(result, json);
-		if (write) writeResults(result);
+		const text = await run(bench, asked);
+		if (write && text !== undefined) writeResults(bench, text);
 	}
 }
 
-function writeResults(result: BenchResult): void {
-	const written = rewrite(resultsPathOf(result.bench), () => resultsText(result));
+function writeResults(chapter: Chapter, text: string): void {
+	rewrite(resultsPathOf(chapter), () => text);
 	const directory = new URL('../results/', import.meta.url);
 	const results = readdirSync(directory)
 		.toSorted()
@@ -177,18 +272,17 @@ function writeResults(result: BenchResult): void {
 			(file) => [basename(file, '.md'), readFileSync(new URL(file, directory), 'utf8')] as const,
 		);
 	rewrite(DOCUMENT, (page) => withOverview(page, new Map(results)));
-	if (result.bench.name === checkout.name) {
-		rewrite('README.md', (readme) => withCheckoutNumbers(readme, written));
+	if (chapter === checkout) {
+		rewrite('README.md', (readme) => withCheckoutNumbers(readme, text));
 	}
 }
 
-/** Changes or creates a file of the repository, and returns its new text. */
-function rewrite(name: string, change: (text: string) => string): string {
+/** Changes or creates a file of the repository. */
+function rewrite(name: string, change: (text: string) => string): void {
 	const file = new URL(`../../${name}`, import.meta.url);
 	const text = change(readFileSync(file, { encoding: 'utf8', flag: 'a+' }));
 	writeFileSync(file, text);
 	console.error(`wrote ${name}`);
-	return text;
 }
 
 let asked: Asked | 'help';
@@ -203,7 +297,7 @@ else {
 	try {
 		await main(asked);
 	} catch (error) {
-		console.error(`No results: ${(error as Error).message}`);
+		console.error(`Stopped: ${(error as Error).message}`);
 		process.exitCode = 1;
 	}
 }

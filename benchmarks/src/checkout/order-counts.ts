@@ -24,7 +24,9 @@ export async function countedShop(
 	accounts: number = CUSTOMERS,
 ): Promise<CountedShop> {
 	const server = await countedPostgres(opened);
-	const shop = opened.adopt(await startShop(kind, server.url), (started) => started.stop());
+	const shop = opened.adopt(await startShop(kind, { url: server.url }), (started) =>
+		started.stop(),
+	);
 	const customers = await Customers.of(shop, accounts);
 	let placed = 0;
 	const place = (callers: number, orders: number) => {

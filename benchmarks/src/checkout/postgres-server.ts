@@ -21,6 +21,7 @@ export async function postgresServer(url: string) {
 	}
 	const databaseOf = (id: number) => CLIENT_TITLE.exec(titleOf(id))?.groups?.database;
 	return {
+		id: server,
 		sql,
 		/** Returns the processes of the server, except those that serve other databases. */
 		processes: ({ database }: { readonly database: string }): ProcessTree => ({

@@ -25,6 +25,8 @@ export interface RunningShop {
 	readonly coldStartMs: number;
 	/** The processes of the shop and of its database server. */
 	processes(): ProcessTree;
+	/** The ids of the processes of the shop alone. */
+	ids(): readonly number[];
 	/** The processes of its database server; none for SQLite. */
 	serverProcesses(): ProcessTree;
 	/** Kills the process of this service, and starts it again. */
@@ -35,18 +37,24 @@ export interface RunningShop {
 	stop(): Promise<void>;
 }
 
+/** An empty database, and the processes of its server if they are measured. */
+export interface ShopDatabase {
+	readonly url: string;
+	processes?(): ProcessTree;
+}
+
 /**
- * @param databaseUrl An empty database. Default: a new one on the shared server, if the shop needs one.
+ * @param given Default: a new database on the shared server, if the shop needs one.
  * @throws {Error} The shop does not respond in time, or one of its processes ends.
  */
-export async function startShop(kind: ShopKind, databaseUrl?: string): Promise<RunningShop> {
+export async function startShop(kind: ShopKind, given?: ShopDatabase): Promise<RunningShop> {
 	await using opened = new AsyncDisposableStack();
 	const { scratch, database } = await openScratch(
 		opened,
-		kind.onPostgres === true && databaseUrl === undefined,
+		kind.onPostgres === true && given === undefined,
 	);
-	const { directory, databaseUrl: url = databaseUrl } = scratch;
-	const serverProcesses = (): ProcessTree => database?.processes() ?? { roots: [] };
+	const { directory, databaseUrl: url = given?.url } = scratch;
+	const serverProcesses = (): ProcessTree => (given ?? database)?.processes?.() ?? { roots: [] };
 	const names = [...services, 'gateway'].flatMap((name) => [name, `${name}-node`]);
 	const ports = await freePorts(names.length);
 	const port = ports[names.indexOf('gateway')] ?? 0;
@@ -76,6 +84,7 @@ export async function startShop(kind: ShopKind, databaseUrl?: string): Promise<R
 		await Promise.all(children.map(stopped));
 	});
 	await Promise.race([whenReady(port, operatorToken), ...children.map((child) => ended(child))]);
+	const ids = () => children.map(({ pid }) => pid ?? 0);
 	const running = opened.move();
 	return {
 		client,
@@ -83,8 +92,9 @@ export async function startShop(kind: ShopKind, databaseUrl?: string): Promise<R
 		coldStartMs: performance.now() - startMs,
 		processes: () => {
 			const { roots, without = [] } = serverProcesses();
-			return { roots: [...children.map(({ pid }) => pid ?? 0), ...roots], without };
+			return { roots: [...ids(), ...roots], without };
 		},
+		ids,
 		serverProcesses,
 		restart: async (service) => {
 			const index = kind.processes.findIndex((serve) => serve.includes(service));

@@ -15,6 +15,8 @@ export interface ShopKind {
 	/** Selects `id` and `status` of all orders, if no table `orders` has them. */
 	readonly ordersSql?: string;
 	readonly onPostgres?: true;
+	/** The time that a proxy adds to each round trip to PostgreSQL. Default: no proxy. */
+	readonly distanceMs?: number;
 	/** Whether `orderBudgets` apply to it. */
 	readonly hasCountBudgets?: true;
 }

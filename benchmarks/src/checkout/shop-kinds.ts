@@ -31,6 +31,17 @@ export const plainOneProcess: ShopKind = {
 export const plainProcesses: ShopKind = { ...plainOneProcess, processes: processEach };
 export const plainPostgres: ShopKind = { ...plainProcesses, onPostgres: true };
 
+export const drizzlePostgres: ShopKind = {
+	...plainPostgres,
+	sources: [
+		here('./drizzle-shop'),
+		...['contracts', 'users', 'config'].map((name) =>
+			here(import.meta.resolve(`@examples/plain-shop/${name}`)),
+		),
+	],
+	environment: { STORE_FLEET_TOKEN: fleetToken, STORE_SCHEMA: 'drizzle' },
+};
+
 export const flotillaOneProcess: ShopKind = {
 	processes: oneProcess,
 	sources: [...flotillaSources, flotillaMain],
@@ -95,3 +106,21 @@ export const moleculerPostgres: ShopKind = {
 	onPostgres: true,
 	sources: peerSources('moleculer-shop', 'postgres'),
 };
+
+export const dbosPostgres: ShopKind = {
+	processes: processEach,
+	onPostgres: true,
+	sources: [
+		...peerSources('dbos-shop', 'postgres'),
+		here('../peers/nestjs-shop/schemas.ts'),
+		here('../peers/durable/dbos-checkout.mjs'),
+	],
+	command: [...node, here('../peers/dbos-shop/main.ts')],
+	// It retries sooner, but gets the same patience.
+	resumesAfterMs: PARKED_DELAY_MS,
+};
+
+const distanceMs = 2;
+export const drizzleDistant: ShopKind = { ...drizzlePostgres, distanceMs };
+export const moleculerDistant: ShopKind = { ...moleculerPostgres, distanceMs };
+export const dbosDistant: ShopKind = { ...dbosPostgres, distanceMs };

@@ -1,17 +1,29 @@
 import type { Plan } from './plan.ts';
 import type { BenchSubject } from './subject.ts';
 
-/** The definition of a benchmark. */
-export interface Bench {
+/** The description and the prerequisites of a file in benchmarks/results. */
+export interface Chapter {
 	/** The argument of `npm run bench --`. */
 	readonly name: string;
+	/** The subject and the conditions of the measurement, for the document; one paragraph each. */
+	readonly about: readonly string[];
+	/** Engines of scripts/engines.mjs that it measures if they are installed. */
+	readonly engines?: readonly string[];
+	/** Creates missing prerequisites once, before the subjects start. */
+	readonly prepare?: () => void;
+	/** Packages whose installed versions are listed with the results. */
+	readonly packages: readonly string[];
+	/** Returns the versions of other software, without what is not installed. */
+	readonly otherVersions?: () => Promise<Readonly<Record<string, string | undefined>>>;
+}
+
+/** A benchmark of one operation. */
+export interface Bench extends Chapter {
 	/**
 	 * The `import.meta.url` of the module that exports this as `bench`. Other processes load it
 	 * again.
 	 */
 	readonly url: string;
-	/** The subject and the conditions of the measurement, for the document; one paragraph each. */
-	readonly about: readonly string[];
 	readonly unit: string;
 	/** The numbers of concurrent callers; one row for each. */
 	readonly concurrencies: readonly number[];
@@ -28,18 +40,10 @@ export interface Bench {
 	readonly plan?: Partial<Plan>;
 	/** The unit of latencies in the table. Default: `us`. */
 	readonly latencyUnit?: 'us' | 'ms';
-	/** Engines of scripts/engines.mjs that it measures if they are installed. */
-	readonly engines?: readonly string[];
-	/** Creates missing prerequisites once, before the subjects start. */
-	readonly prepare?: () => void;
 	/** The title and the paragraphs of the table with observations, if the subjects make any. */
 	readonly observed?: Section;
 	/** The same for the table with counts. */
 	readonly counted?: Section;
-	/** Packages whose installed versions are listed with the results. */
-	readonly packages: readonly string[];
-	/** Returns the versions of other software, without what is not installed. */
-	readonly otherVersions?: () => Promise<Readonly<Record<string, string | undefined>>>;
 }
 
 export interface Section {
@@ -58,9 +62,11 @@ export interface Ratio {
 	readonly against: string | number;
 	readonly concurrency: number;
 	/** The compared metric. Default: `value`. More is better in all cases. */
-	readonly metric?: 'value' | 'cpuUsPerOp' | 'p99Ms' | 'coldStartMs';
+	readonly metric?: 'value' | 'cpuUsPerOp' | 'p50Ms' | 'p99Ms' | 'coldStartMs';
 	/** The minimum that the budget requires, if there is one. */
 	readonly atLeast?: number | undefined;
+	/** A goal beyond the budget. The project does not promise it. */
+	readonly aim?: number | undefined;
 	/** Whether it is a rate such as orders a second, and no factor. Only for a ratio against a number, without a budget. */
 	readonly isRate?: boolean;
 }
@@ -69,6 +75,15 @@ export interface Ratio {
 export function withoutPeers(bench: Bench): Bench {
 	const subjects = bench.subjects.filter(({ subject }) => subject.startsWith('Flotilla'));
 	return { ...bench, subjects };
+}
+
+/** The same benchmark with only the subjects whose name, such as `NestJS (one process)`, is wanted. */
+export function withSubjects(isWanted: (name: string) => boolean, bench: Bench): Bench {
+	return { ...bench, subjects: bench.subjects.filter((listed) => isWanted(nameOf(listed))) };
+}
+
+export function nameOf({ subject, variant }: Pick<BenchSubject, 'subject' | 'variant'>): string {
+	return `${subject} (${variant})`;
 }
 
 /** The same benchmark with only the subjects of ratios that have a budget, if there are any. */

@@ -1,6 +1,7 @@
-import type { Bench, Section } from './bench.ts';
+import { type Bench, type Chapter, nameOf, type Section } from './bench.ts';
+import type { BenchResult } from './bench-result.ts';
+import { conditionsText } from './machine.ts';
 import { fullPlan } from './plan.ts';
-import type { BenchResult } from './run-bench.ts';
 import type { Observation } from './subject.ts';
 import {
 	losses,
@@ -11,7 +12,7 @@ import {
 	savings,
 } from './table.ts';
 
-export const resultsPathOf = ({ name }: Bench): string => `benchmarks/results/${name}.md`;
+export const resultsPathOf = ({ name }: Chapter): string => `benchmarks/results/${name}.md`;
 
 /** Makes the file of one result: its method, measurements and ratios. */
 export function resultsText(result: BenchResult): string {
@@ -23,10 +24,14 @@ function paragraphsOf(result: BenchResult): string[] {
 	return [
 		`# ${bench.name}`,
 		`\`npm run bench -- ${bench.name}${plan.isBrief ? ' --brief' : ''}\``,
-		conditions(result),
+		conditionsText(result.comparison),
 		...bench.about,
 		...(bench.plan === undefined ? [] : [`Here: ${planText(bench.plan)}.`]),
-		...(absent.length === 0 ? [] : [missing(absent)]),
+		...listOf(
+			'Not in this run:',
+			absent.map(({ listed, reason }) => `${nameOf(listed)}: ${reason}`),
+		),
+		...listOf('Failed in this run:', result.failures),
 		'## Measurements',
 		markdown(metricsTable(result)),
 		'## Ratios',
@@ -50,29 +55,28 @@ function rivals(result: BenchResult): string[] {
 	];
 }
 
-function conditions({ comparison: { machine, versions, date } }: BenchResult): string {
-	const versionText = Object.entries(versions).map(([name, version]) => `${name} ${version}`);
-	return `- Machine: ${machine}\n- Versions: ${versionText.join(', ')}\n- Started: ${date}`;
-}
-
 function section(text: Section | undefined, rows: readonly Observation[]): string[] {
 	if (text === undefined || rows.length === 0) return [];
 	return [`## ${text.title}`, ...text.about, markdown(observationsTable(rows))];
 }
 
 function planText(plan: NonNullable<Bench['plan']>): string {
-	const { rounds, roundMs, warmUpMs, warmUpOperations, leadInMs } = { ...fullPlan, ...plan };
+	const { rounds, roundMs, warmUpMs, warmUpOperations, warmUpLimitMs, leadInMs } = {
+		...fullPlan,
+		...plan,
+	};
 	const leadIn = leadInMs === undefined ? '' : `, each after ${leadInMs} ms that do not count`;
+	const limit =
+		warmUpLimitMs === undefined ? '' : `, or as many as ${warmUpLimitMs / 1_000} s allow,`;
 	const counted =
 		warmUpOperations === undefined
 			? ''
-			: `${warmUpOperations.toLocaleString('en')} operations and a further `;
+			: `${warmUpOperations.toLocaleString('en')} operations${limit} and a further `;
 	return `${counted}${warmUpMs / 1_000} s of warm-up for each number of callers, then ${rounds} rounds of ${roundMs} ms${leadIn}`;
 }
 
-function missing(absent: BenchResult['absent']): string {
-	const lines = absent.map(
-		({ listed, reason }) => `- ${listed.subject} (${listed.variant}): ${reason}`,
-	);
-	return ['Not in this run:', '', ...lines].join('\n');
+/** Makes a paragraph with a list; none without lines. It keeps only the first line of a message. */
+export function listOf(title: string, lines: readonly string[]): string[] {
+	if (lines.length === 0) return [];
+	return [[title, '', ...lines.map((line) => `- ${line.split('\n')[0]}`)].join('\n')];
 }

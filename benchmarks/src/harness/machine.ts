@@ -2,9 +2,31 @@ import { readFileSync } from 'node:fs';
 import { findPackageJSON } from 'node:module';
 import { arch, cpus, platform, release, totalmem } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { Chapter } from './bench.ts';
+
+/** The circumstances of a run. */
+export interface Conditions {
+	readonly machine: string;
+	readonly versions: Readonly<Record<string, string>>;
+	readonly date: string;
+}
+
+export async function conditionsOf({ packages, otherVersions }: Chapter): Promise<Conditions> {
+	const machine = await machineText();
+	const versions = installedVersions(packages);
+	for (const [name, version] of Object.entries((await otherVersions?.()) ?? {})) {
+		if (version !== undefined) versions[name] = version;
+	}
+	return { machine, versions, date: new Date().toISOString() };
+}
+
+export function conditionsText({ machine, versions, date }: Conditions): string {
+	const versionText = Object.entries(versions).map(([name, version]) => `${name} ${version}`);
+	return `- Machine: ${machine}\n- Versions: ${versionText.join(', ')}\n- Started: ${date}`;
+}
 
 /** Describes the machine and its load. Results from a busy machine are only useful as ratios. */
-export async function machineText(): Promise<string> {
+async function machineText(): Promise<string> {
 	const cores = cpus();
 	const model = cores[0]?.model.trim() ?? 'unknown processor';
 	const memoryGiB = Math.round(totalmem() / 2 ** 30);
@@ -23,7 +45,7 @@ async function busyShare(): Promise<number> {
 }
 
 /** Returns the installed versions, not the requested ones. */
-export function installedVersions(packages: readonly string[]): Record<string, string> {
+function installedVersions(packages: readonly string[]): Record<string, string> {
 	const versions: Record<string, string> = { node: process.versions.node };
 	for (const name of packages) {
 		const path = findPackageJSON(name, import.meta.url);

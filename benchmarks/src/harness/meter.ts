@@ -51,11 +51,17 @@ export class Meter {
 		while (performance.now() < endMs) await this.round(concurrency, WARM_UP_SLICE_MS);
 	}
 
-	/** Runs at least this many operations, because the compiler optimises by count and not by time. */
-	async warmUpBy(concurrency: number, operations: number): Promise<void> {
-		for (let done = 0; done < operations;) {
+	/**
+	 * Runs at least this many operations, because the compiler optimises by count and not by time. Stops earlier at
+	 * the time limit. Returns the number of operations.
+	 */
+	async warmUpBy(concurrency: number, operations: number, limitMs = Infinity): Promise<number> {
+		const endMs = performance.now() + limitMs;
+		let done = 0;
+		while (done < operations && performance.now() < endMs) {
 			done += (await this.round(concurrency, COUNTED_SLICE_MS)).operations;
 		}
+		return done;
 	}
 
 	/** @throws {Error} The handler did not run once per operation, or a response was wrong. */

@@ -1,5 +1,6 @@
 import type { Bench, Ratio } from './bench.ts';
 import type { HeapBytes } from './heap-bytes.ts';
+import type { Conditions } from './machine.ts';
 import type { Round } from './meter.ts';
 import { median, quantile, roundTo } from './statistics.ts';
 import type { BenchSubject, Footprint } from './subject.ts';
@@ -21,17 +22,16 @@ export interface Row extends Partial<Footprint & HeapBytes> {
 	readonly cpuUsPerOp: number;
 	/** The part of it that a database server took. */
 	readonly serverCpuUsPerOp?: number;
+	/** The operations of the warm-up by count, if the plan limits its time. */
+	readonly warmUpOperations?: number;
 	/** The maximum after any round. The process is the same for all numbers of callers. */
 	readonly rssMiB: number;
 }
 
 /** The last line of `--json`. */
-export interface Comparison {
+export interface Comparison extends Conditions {
 	readonly bench: string;
 	readonly ratios: Readonly<Record<string, number>>;
-	readonly machine: string;
-	readonly versions: Readonly<Record<string, string>>;
-	readonly date: string;
 }
 
 /** A row and its subject. */
@@ -47,7 +47,7 @@ export function measuredOf(
 	{ id, subject, variant }: BenchSubject,
 	concurrency: number,
 	rounds: readonly Round[],
-	further: Partial<Footprint & HeapBytes> = {},
+	further: Partial<Footprint & HeapBytes & Pick<Row, 'warmUpOperations'>> = {},
 ): Measured {
 	const perSecond = rounds.map(({ operations, elapsedMs }) => (operations / elapsedMs) * 1_000);
 	const samplesMs = rounds.flatMap((round) => [...round.samplesMs]);

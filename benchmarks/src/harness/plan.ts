@@ -6,6 +6,8 @@ export interface Plan {
 	readonly warmUpMs: number;
 	/** The least number of operations before that warm-up, with the most callers. Default: none. */
 	readonly warmUpOperations?: number;
+	/** Ends the warm-up by count of a slow subject. Default: no limit. */
+	readonly warmUpLimitMs?: number;
 	/**
 	 * The load before each round that does not count. Default: none. Idle HTTP connections close between
 	 * the rounds of a subject, and a round would measure their opening.
@@ -26,6 +28,11 @@ export const fullPlan: Plan = {
 	heapRoundMs: 2_000,
 	trials: 5,
 };
+
+/** Shortens a plan for a first impression. Its subjects are not warm. */
+export function quickened({ heapRoundMs: _, ...plan }: Plan): Plan {
+	return { ...plan, rounds: Math.min(plan.rounds, 3), warmUpLimitMs: 10_000, trials: 1 };
+}
 
 /** A short run that only shows that the benchmark works. Its results mean nothing. */
 export const smokePlan: Plan = { rounds: 1, roundMs: 40, warmUpMs: 60, trials: 1 };

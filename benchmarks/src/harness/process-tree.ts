@@ -68,6 +68,12 @@ export function processesOf({ roots, without = [] }: ProcessTree): readonly numb
 	return [...found];
 }
 
+/** Returns how often the main thread of a process has gone to sleep. */
+export function wakeUpsOf(id: number): number {
+	const status = readFileSync(`/proc/${id}/status`, 'utf8');
+	return Number(/^voluntary_ctxt_switches:\s+(\d+)/m.exec(status)?.[1]);
+}
+
 export function childrenOf(id: number): readonly number[] {
 	return runningProcesses().filter((one) => parentOf(one) === id);
 }
@@ -109,9 +115,13 @@ function cpuUsOf(id: number): number {
 		const [ranNs] = readFileSync(`${directory}/${thread}/schedstat`, 'utf8').split(' ');
 		return Number(ranNs) / 1_000;
 	});
+	return threads.reduce((total, us) => total + us, endedChildrenUsOf(id));
+}
+
+/** Returns the CPU time of the children of a process that have ended, with their descendants. */
+export function endedChildrenUsOf(id: number): number {
 	const stat = statOf(id);
-	const endedTicks = Number(stat[13]) + Number(stat[14]);
-	return threads.reduce((total, us) => total + us, endedTicks * TICK_US);
+	return (Number(stat[13]) + Number(stat[14])) * TICK_US;
 }
 
 /** Counts the pages, because the counters in `stat` lag behind. */

@@ -154,6 +154,24 @@ test('a warm-up by count runs that many operations before the first round', asyn
 	assert.ok(Number(counts[0]?.runs) - timed >= 1_500, JSON.stringify(counts));
 });
 
+test('a warm-up by count ends at its time limit, and the row has its operations', async () => {
+	const plan = { ...oneRound, warmUpOperations: 1e15, warmUpLimitMs: 1 };
+	const { measured } = await runBench(benchOf({ slower }), plan);
+	assert.ok((measured[0]?.row.warmUpOperations ?? 0) > 0);
+});
+
+test('a run that continues after failures keeps the rounds of every proven subject', async () => {
+	const failing = (step: string) =>
+		source(
+			'async (n) => { runs++; return n + 1; }',
+			`${step}: async () => { throw Error('${step} fails'); }`,
+		);
+	const bench = benchOf({ unproven: failing('prove'), late: failing('observe'), honest });
+	const result = await runBench(bench, oneRound, () => {});
+	assert.deepEqual([...new Set(result.measured.map(({ id }) => id))], ['late', 'honest']);
+	assert.match(resultsText(result), /^Failed in this run:\n\n- .*prove fails\n- .*observe fails$/m);
+});
+
 test('sequential subjects do not run at the same time', async () => {
 	const lifetime = 'observe: async () => ({ from: performance.timeOrigin, to: Date.now() })';
 	const subject = source('async (n) => { runs++; return n + 1; }', lifetime);

@@ -3,42 +3,38 @@
 // in another's round, Moleculer would extend everybody's Promise.prototype, and memory and CPU time
 // could not be separated. All processes run during all rounds, but only one works at a time, so
 // that a temporary disturbance of the machine affects all subjects alike.
-import type { Bench } from './bench.ts';
+import { type Bench, nameOf } from './bench.ts';
+import type { Absent, BenchResult, Findings } from './bench-result.ts';
 import type { HeapBytes } from './heap-bytes.ts';
-import { installedVersions, machineText } from './machine.ts';
+import { conditionsOf } from './machine.ts';
 import type { Round } from './meter.ts';
-import { type Comparison, type Measured, measuredOf, ratioOf } from './metrics.ts';
+import { type Measured, measuredOf, ratioOf } from './metrics.ts';
 import type { Plan } from './plan.ts';
 import type { BenchSubject, Footprint, Observation } from './subject.ts';
 import { forkSubject, type SubjectChild } from './subject-child.ts';
+import { metricsTable, plainText } from './table.ts';
 
 /** The budgets of the request path are for this many callers. */
 const HEAP_CALLERS_MAX = 64;
 
-export interface BenchResult extends Findings {
-	readonly bench: Bench;
-	readonly plan: Plan;
-	/** The subjects that could not take part, and the reasons. */
-	readonly absent: readonly Absent[];
-	readonly comparison: Comparison;
-}
+/** Receives the failure of a subject. If it returns, the run continues with the others. */
+export type OnFailure = (error: Error) => void;
 
-interface Findings {
-	readonly measured: readonly Measured[];
-	/** The counts and the observations of the subjects, with their names. */
-	readonly counts: readonly Observation[];
-	readonly observations: readonly Observation[];
-}
+const rethrow: OnFailure = (error) => {
+	throw error;
+};
 
-export interface Absent {
-	readonly listed: BenchSubject;
-	readonly reason: string;
-}
-
-/** @throws {Error} A subject does not work correctly. There are no results then. */
-export async function runBench(bench: Bench, plan: Plan): Promise<BenchResult> {
-	const machine = await machineText();
-	const date = new Date().toISOString();
+/**
+ * A subject that fails before its proof has no results. One that fails afterwards keeps its timed rounds.
+ *
+ * @throws {Error} A subject does not work correctly, and `onFailure` is absent or throws.
+ */
+export async function runBench(
+	bench: Bench,
+	plan: Plan,
+	onFailure = rethrow,
+): Promise<BenchResult> {
+	const conditions = await conditionsOf(bench);
 	const present: BenchSubject[] = [];
 	const absent: Absent[] = [];
 	bench.prepare?.();
@@ -47,9 +43,15 @@ export async function runBench(bench: Bench, plan: Plan): Promise<BenchResult> {
 		if (reason === undefined) present.push(listed);
 		else absent.push({ listed, reason });
 	}
+	const failures: string[] = [];
 	const parts: Findings[] = [];
 	for (const subjects of bench.isSequential ? present.map((listed) => [listed]) : [present]) {
-		parts.push(await runTogether(bench, plan, subjects));
+		await using field = new Field((error) => {
+			onFailure(error);
+			failures.push(error.message);
+		});
+		for (const listed of subjects) await field.join(forkSubject(bench, listed, plan));
+		parts.push(await examine(bench, plan, field));
 	}
 	const measured = parts.flatMap((part) => part.measured);
 	const counts = parts.flatMap((part) => part.counts);
@@ -59,85 +61,108 @@ export async function runBench(bench: Bench, plan: Plan): Promise<BenchResult> {
 		const value = ratioOf(measured, ratio);
 		if (value !== undefined) ratios[ratio.name] = value;
 	}
-	const versions = await versionsOf(bench);
-	const comparison = { bench: bench.name, ratios, machine, versions, date };
-	return { bench, plan, measured, absent, comparison, counts, observations };
+	const comparison = { bench: bench.name, ratios, ...conditions };
+	return { bench, plan, measured, absent, failures, comparison, counts, observations };
 }
 
-async function runTogether(
-	bench: Bench,
-	plan: Plan,
-	subjects: readonly BenchSubject[],
-): Promise<Findings> {
-	const children: SubjectChild[] = [];
-	try {
-		for (const listed of subjects) {
-			children.push(forkSubject(bench, listed, plan));
-			await children.at(-1)?.ask('start');
+/** The subjects that run at the same time, and have not failed. */
+class Field implements AsyncDisposable {
+	readonly children = new Set<SubjectChild>();
+	readonly #onFailure: OnFailure;
+
+	constructor(onFailure: OnFailure) {
+		this.#onFailure = onFailure;
+	}
+
+	join(child: SubjectChild): Promise<void> {
+		this.children.add(child);
+		return this.attempt(child, () => child.ask('start'));
+	}
+
+	/** Runs a step of a subject, unless it has failed. A failure stops it. */
+	async attempt(child: SubjectChild, step: () => Promise<unknown>): Promise<void> {
+		if (!this.children.has(child)) return;
+		try {
+			await step();
+		} catch (error) {
+			this.children.delete(child);
+			await child.stop();
+			this.#onFailure(error as Error);
 		}
-		const measured = await measure(bench, plan, children);
-		console.error(`${bench.name}: the timed rounds are over`);
-		const counts: Observation[] = [];
-		const observations: Observation[] = [];
-		for (const child of children) {
-			const { subject, variant } = child.listed;
-			await child.ask('prove');
-			for (const row of await child.ask('count')) counts.push({ subject, variant, ...row });
-			const observation = await child.ask('observe');
-			if (observation !== undefined) observations.push({ subject, variant, ...observation });
-			await child.ask('close');
-		}
-		return { measured, counts, observations };
-	} finally {
-		await Promise.all(children.map((child) => child.stop()));
+	}
+
+	async each(step: (child: SubjectChild) => Promise<unknown>): Promise<void> {
+		for (const child of this.children) await this.attempt(child, () => step(child));
+	}
+
+	async [Symbol.asyncDispose](): Promise<void> {
+		await Promise.all([...this.children].map((child) => child.stop()));
 	}
 }
 
-async function versionsOf(bench: Bench): Promise<Record<string, string>> {
-	const versions = installedVersions(bench.packages);
-	for (const [name, version] of Object.entries((await bench.otherVersions?.()) ?? {})) {
-		if (version !== undefined) versions[name] = version;
-	}
-	return versions;
+async function examine(bench: Bench, plan: Plan, field: Field): Promise<Findings> {
+	const timed = await measure(bench, plan, field);
+	console.error(`${bench.name}: the timed rounds are over`);
+	await field.each((child) => child.ask('prove'));
+	const proven = new Set([...field.children].map(({ listed }) => listed.id));
+	const measured = timed.filter(({ id }) => proven.has(id));
+	// The rest takes minutes, in which the run may be interrupted.
+	if (bench.observed !== undefined) console.error(plainText(metricsTable({ bench, measured })));
+	const counts: Observation[] = [];
+	const observations: Observation[] = [];
+	await field.each(async (child) => {
+		const { subject, variant } = child.listed;
+		for (const row of await child.ask('count')) counts.push({ subject, variant, ...row });
+		const observation = await child.ask('observe');
+		if (observation !== undefined) observations.push({ subject, variant, ...observation });
+		await child.ask('close');
+	});
+	return { measured, counts, observations };
 }
 
-async function measure(
-	bench: Bench,
-	plan: Plan,
-	children: readonly SubjectChild[],
-): Promise<readonly Measured[]> {
+async function measure(bench: Bench, plan: Plan, field: Field): Promise<readonly Measured[]> {
 	// Subjects that are compared with each other run in sequence.
 	const series = bench.concurrencies.flatMap((concurrency) =>
-		children.map((child) => ({ child, concurrency, rounds: [] as Round[] })),
+		[...field.children].map((child) => ({ child, concurrency, rounds: [] as Round[] })),
 	);
 	const footprints = new Map<SubjectChild, Footprint | undefined>();
-	for (const child of children) {
-		console.error(`${bench.name}: warming up ${child.listed.subject} (${child.listed.variant})`);
-		await child.ask('warmUpBy', Math.max(...bench.concurrencies), plan.warmUpOperations ?? 0);
+	const warmUps = new Map<SubjectChild, number>();
+	await field.each(async (child) => {
+		console.error(`${bench.name}: warming up ${nameOf(child.listed)}`);
+		const wanted = Math.min(plan.warmUpOperations ?? 0, child.listed.warmUpOperations ?? Infinity);
+		const callers = Math.max(...bench.concurrencies);
+		warmUps.set(child, await child.ask('warmUpBy', callers, wanted, plan.warmUpLimitMs));
+	});
+	for (const { child, concurrency } of series) {
+		await field.attempt(child, () => child.ask('warmUp', concurrency, plan.warmUpMs));
 	}
-	for (const { child, concurrency } of series)
-		await child.ask('warmUp', concurrency, plan.warmUpMs);
 	for (let round = 0; round < plan.rounds; round++) {
 		console.error(`${bench.name}: round ${round + 1} of ${plan.rounds}`);
 		// Every other round runs in reverse order, so that the neighbours change.
 		for (const { child, concurrency, rounds } of round % 2 === 0 ? series : series.toReversed()) {
-			if (plan.leadInMs !== undefined) await child.ask('warmUp', concurrency, plan.leadInMs);
-			const measured = await child.ask('round', concurrency, plan.roundMs);
-			rounds.push(measured.round);
-			footprints.set(child, measured.footprint);
+			await field.attempt(child, async () => {
+				if (plan.leadInMs !== undefined) await child.ask('warmUp', concurrency, plan.leadInMs);
+				const measured = await child.ask('round', concurrency, plan.roundMs);
+				rounds.push(measured.round);
+				footprints.set(child, measured.footprint);
+			});
 		}
 	}
 	const most = Math.max(...bench.concurrencies.filter((callers) => callers <= HEAP_CALLERS_MAX));
 	const heaps = new Map<SubjectChild, HeapBytes | undefined>();
-	for (const child of children) {
-		if (plan.heapRoundMs === undefined) break;
+	await field.each(async (child) => {
+		if (plan.heapRoundMs === undefined) return;
 		if (plan.leadInMs !== undefined) await child.ask('warmUp', most, plan.leadInMs);
 		heaps.set(child, await child.ask('heapRound', most, plan.heapRoundMs));
-	}
-	return series.map(({ child, concurrency, rounds }) =>
-		measuredOf(bench, child.listed, concurrency, rounds, {
-			...footprints.get(child),
-			...(concurrency === most && heaps.get(child)),
-		}),
-	);
+	});
+	const isCut = plan.warmUpLimitMs !== undefined && plan.warmUpOperations !== undefined;
+	return series
+		.filter(({ child }) => field.children.has(child))
+		.map(({ child, concurrency, rounds }) =>
+			measuredOf(bench, child.listed, concurrency, rounds, {
+				...footprints.get(child),
+				...(concurrency === most && heaps.get(child)),
+				...(isCut && { warmUpOperations: warmUps.get(child) ?? 0 }),
+			}),
+		);
 }

@@ -30,7 +30,8 @@ async function open() {
 	return {
 		start: () => {},
 		warmUp: (concurrency: number, durationMs: number) => meter.warmUp(concurrency, durationMs),
-		warmUpBy: (concurrency: number, operations: number) => meter.warmUpBy(concurrency, operations),
+		warmUpBy: (concurrency: number, operations: number, limitMs?: number) =>
+			meter.warmUpBy(concurrency, operations, limitMs),
 		round: async (concurrency: number, durationMs: number) => {
 			await meter.round(concurrency, durationMs * LEAD_IN);
 			return { round: await meter.round(concurrency, durationMs), footprint: subject.footprint };

@@ -60,7 +60,7 @@ export interface Footprint {
 	/**
 	 * The median time from the start of its processes, with an empty directory, to the first response.
 	 */
-	readonly coldStartMs: number;
+	readonly coldStartMs?: number;
 }
 
 /** An entry in the list of subjects. Its module is loaded only in the process that measures it. */
@@ -73,6 +73,8 @@ export interface BenchSubject {
 	readonly subject: string;
 	/** The active features. */
 	readonly variant: string;
+	/** Replaces that of the plan, if it is less. */
+	readonly warmUpOperations?: number;
 	/** Imports the packages of the subject, which no other process loads, and starts it. */
 	readonly start: (plan: Plan) => Promise<Subject>;
 	/**

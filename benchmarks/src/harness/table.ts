@@ -1,6 +1,6 @@
-import type { Bench, Ratio } from './bench.ts';
+import type { Bench } from './bench.ts';
+import type { BenchResult } from './bench-result.ts';
 import type { Row } from './metrics.ts';
-import type { BenchResult } from './run-bench.ts';
 import type { Observation } from './subject.ts';
 
 export interface Table {
@@ -12,9 +12,10 @@ export interface Table {
 
 const count = new Intl.NumberFormat('en');
 
-export function metricsTable({ bench, measured }: BenchResult): Table {
+export function metricsTable({ bench, measured }: Pick<BenchResult, 'bench' | 'measured'>): Table {
 	const { unit, latencyUnit = 'us' } = bench;
 	const scale = latencyUnit === 'us' ? 1_000 : 1;
+	const hasValues = ({ of }: Column): boolean => measured.some(({ row }) => of(row) !== '');
 	const columns: readonly Column[] = [
 		{ title: 'subject', isText: true, of: ({ subject }) => subject },
 		{ title: 'variant', isText: true, of: ({ variant }) => variant },
@@ -25,11 +26,11 @@ export function metricsTable({ bench, measured }: BenchResult): Table {
 		{ title: `p50 ${latencyUnit}`, of: ({ p50Ms }) => (p50Ms * scale).toFixed(2) },
 		{ title: `p99 ${latencyUnit}`, of: ({ p99Ms }) => (p99Ms * scale).toFixed(2) },
 		{ title: 'CPU us/op', of: ({ cpuUsPerOp }) => cpuText(cpuUsPerOp) },
-		...(measured.some(({ row }) => row.serverCpuUsPerOp !== undefined) ? [serverColumn] : []),
+		...[serverColumn].filter(hasValues),
 		{ title: 'allocated B/op', of: ({ allocated }) => cell(allocated) },
 		{ title: 'promoted B/op', of: ({ promoted }) => cell(promoted) },
 		{ title: 'RSS MiB', of: ({ rssMiB }) => count.format(Math.round(rssMiB)) },
-		...(measured.some(({ row }) => row.processes !== undefined) ? footprintColumns : []),
+		...furtherColumns.filter(hasValues),
 	];
 	return {
 		head: columns.map(({ title }) => title),
@@ -49,10 +50,11 @@ const serverColumn: Column = {
 	of: ({ serverCpuUsPerOp }) => cell(serverCpuUsPerOp),
 };
 
-const footprintColumns: readonly Column[] = [
+const furtherColumns: readonly Column[] = [
 	{ title: 'processes', of: ({ processes }) => cell(processes) },
 	{ title: 'lines of code', of: ({ linesOfCode }) => cell(linesOfCode) },
 	{ title: 'cold start ms', of: ({ coldStartMs }) => cell(coldStartMs) },
+	{ title: 'operations of warm-up', of: ({ warmUpOperations }) => cell(warmUpOperations) },
 ];
 
 function cell(value: number | undefined): string {
@@ -65,16 +67,49 @@ function cpuText(us: number): string {
 }
 
 export function ratiosTable({ bench, comparison }: BenchResult): Table {
+	const rows = bench.ratios.map(({ name, atLeast, aim, isRate }): Judged => {
+		const format = (value: number) => (isRate ? count.format(Math.round(value)) : `${value}x`);
+		return { name, value: comparison.ratios[name], budget: atLeast, aim, format };
+	});
+	return judgedTable('ratio', rows, (value, goal) => value >= goal);
+}
+
+/** A figure with its goals. The project holds a budget, and only strives for an aim. */
+export interface Judged {
+	readonly name: string;
+	readonly value: number | undefined;
+	readonly budget: number | undefined;
+	readonly aim: number | undefined;
+	readonly format: (value: number) => string;
+}
+
+/** Makes a table of figures and verdicts. It has columns for aims only if a row has one. */
+export function judgedTable(
+	title: string,
+	rows: readonly Judged[],
+	meets: (value: number, goal: number) => boolean,
+): Table {
+	const width = rows.some(({ aim }) => aim !== undefined) ? 6 : 4;
+	const cellsOf = ({ name, value, budget, aim, format }: Judged): string[] => {
+		const text = (figure: number | undefined) => (figure === undefined ? '' : format(figure));
+		const verdict = (goal: number | undefined, met: string, missed: string): string => {
+			if (goal === undefined || value === undefined) return '';
+			return meets(value, goal) ? met : missed;
+		};
+		const held = value === undefined ? 'not measured' : verdict(budget, 'met', 'missed');
+		return [
+			name,
+			text(value),
+			text(budget),
+			held,
+			text(aim),
+			verdict(aim, 'reached', 'not reached'),
+		];
+	};
 	return {
-		head: ['ratio', 'measured', 'budget', ''],
-		isNumber: [false, true, true, false],
-		rows: bench.ratios.map((ratio) => {
-			const value = comparison.ratios[ratio.name];
-			const budget = ratio.atLeast === undefined ? '' : `${ratio.atLeast}x`;
-			if (value === undefined) return [ratio.name, '', budget, 'not measured'];
-			const measured = ratio.isRate ? count.format(Math.round(value)) : `${value}x`;
-			return [ratio.name, measured, budget, verdict(ratio, value)];
-		}),
+		head: [title, 'measured', 'budget', '', 'aim', ''].slice(0, width),
+		isNumber: [false, true, true, false, true, false].slice(0, width),
+		rows: rows.map((row) => cellsOf(row).slice(0, width)),
 	};
 }
 
@@ -89,11 +124,6 @@ export function observationsTable(observations: readonly Observation[]): Table {
 			),
 		),
 	};
-}
-
-function verdict({ atLeast }: Ratio, value: number): string {
-	if (atLeast === undefined) return '';
-	return value >= atLeast ? 'met' : 'missed';
 }
 
 /** Lists the subjects with more operations per second than ours, for each number of callers. */

@@ -7,6 +7,8 @@ export interface HttpRequest {
 	readonly headers?: Readonly<Record<string, string>>;
 	/** The body, sent as JSON. ASCII only. */
 	readonly body?: unknown;
+	/** A body of JSON that is already encoded, in any characters. */
+	readonly bytes?: Buffer;
 }
 
 /** An HTTP client with one connection for each concurrent request. */
@@ -59,10 +61,10 @@ export class HttpClient {
 }
 
 /** Formats a request for the wire. */
-function textOf({ method, path, headers = {}, body }: HttpRequest): string {
+function textOf({ method, path, headers = {}, body, bytes }: HttpRequest): string {
 	let text = `${method} ${path} HTTP/1.1\r\nhost: 127.0.0.1\r\n`;
 	for (const [name, value] of Object.entries(headers)) text += `${name}: ${value}\r\n`;
-	if (body === undefined) return `${text}\r\n`;
-	const json = JSON.stringify(body);
+	if (body === undefined && bytes === undefined) return `${text}\r\n`;
+	const json = bytes?.toString('latin1') ?? JSON.stringify(body);
 	return `${text}content-type: application/json\r\ncontent-length: ${json.length}\r\n\r\n${json}`;
 }

@@ -11,6 +11,7 @@ export interface HttpResponse {
 	readonly status: number;
 	/** The headers, with names in lower case. */
 	readonly head: string;
+	/** One character for each byte. */
 	readonly body: string;
 }
 
@@ -28,7 +29,7 @@ export class HttpConnection {
 	private constructor(socket: Socket) {
 		this.#socket = socket;
 		socket.setNoDelay(true);
-		// All responses are ASCII, so each character is a byte.
+		// The lengths of HTTP count bytes.
 		socket.setEncoding('latin1');
 		socket.on('data', (text: string) => {
 			this.#received += text;
@@ -51,7 +52,7 @@ export class HttpConnection {
 		return isFresh && this.#socket.readyState === 'open';
 	}
 
-	/** @param request A complete request in ASCII. */
+	/** @param request A complete request, with one character for each byte. */
 	ask(request: string): Promise<HttpResponse> {
 		if (this.#waiting !== undefined) throw new Error('one request at a time');
 		this.#waiting = Promise.withResolvers<HttpResponse>();

@@ -1,7 +1,8 @@
 /** A server in its own process: see `server-process.ts`. */
 export interface MeasuredServer {
 	readonly port: number;
-	handlerRuns(): number;
+	/** Absent if the load generator checks the effects in another way. */
+	handlerRuns?(): number;
 	/** Throws if a feature in the variant's name was not active. */
 	prove?(): void | Promise<void>;
 }

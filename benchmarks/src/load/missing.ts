@@ -26,6 +26,12 @@ export function noPostgres(): string | undefined {
 		: undefined;
 }
 
+/** Returns why there is no PgBouncer with a server behind it; `undefined` if there is one. */
+export function noPooler(): string | undefined {
+	if (process.env.FLOTILLA_PGBOUNCER !== undefined) return noPostgres();
+	return 'there is no PgBouncer (as root: npm run engines -- pgbouncer)';
+}
+
 /** @param engine Its name for `npm run engines`, if that is not the name of the executable. */
 export function noExecutable(executable: string, engine = executable): string | undefined {
 	if (findExecutable(executable) !== undefined) return undefined;

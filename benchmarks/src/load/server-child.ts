@@ -1,5 +1,5 @@
 import { fork } from 'node:child_process';
-import { asking } from '../harness/child-process.ts';
+import { asking, stopped } from '../harness/child-process.ts';
 import { nodeFlags } from '../harness/node-flags.ts';
 import type { ServerCalls } from './server-process.ts';
 import { kill } from './spawn-with-us.ts';
@@ -12,6 +12,8 @@ export interface ServerChild {
 	/** @throws {Error} A feature in the variant's name was not active. */
 	prove(): Promise<void>;
 	stop(): void;
+	/** Stops it, and waits for its end. */
+	end(): Promise<void>;
 	kill(): Promise<void>;
 }
 
@@ -29,6 +31,10 @@ export async function forkServer(module: string, option = ''): Promise<ServerChi
 		handlerRuns: () => ask('handlerRuns'),
 		prove: () => ask('prove'),
 		stop: () => child.disconnect(),
+		end: () => {
+			if (child.connected) child.disconnect();
+			return stopped(child);
+		},
 		kill: () => kill(child),
 	};
 }

@@ -9,7 +9,7 @@ const server = await serve(option);
 
 const calls = {
 	port: () => server.port,
-	handlerRuns: () => server.handlerRuns(),
+	handlerRuns: () => server.handlerRuns?.() ?? 0,
 	prove: () => server.prove?.(),
 };
 export type ServerCalls = typeof calls;

@@ -47,18 +47,21 @@ export async function ordersService(broker: ServiceBroker): Promise<ServiceSchem
 		events: {
 			'products.stockRejected': {
 				params: aboutOrder,
-				handler: ({ params }: Call<Events['products.stockRejected']>) =>
-					orders.report(params.orderId, 'outOfStock'),
+				handler: async ({ params }: Call<Events['products.stockRejected']>) => {
+					await orders.report(params.orderId, 'outOfStock');
+				},
 			},
 			'payments.captured': {
 				params: aboutOrder,
-				handler: ({ params }: Call<Events['payments.captured']>) =>
-					orders.report(params.orderId, 'captured'),
+				handler: async ({ params }: Call<Events['payments.captured']>) => {
+					await orders.report(params.orderId, 'captured');
+				},
 			},
 			'payments.declined': {
 				params: aboutOrder,
-				handler: ({ params }: Call<Events['payments.declined']>) =>
-					orders.report(params.orderId, 'declined'),
+				handler: async ({ params }: Call<Events['payments.declined']>) => {
+					await orders.report(params.orderId, 'declined');
+				},
 			},
 		},
 	};

@@ -12,8 +12,9 @@ export async function paymentsService(broker: ServiceBroker): Promise<ServiceSch
 		events: {
 			'products.stockReserved': {
 				params: reserved,
-				handler: ({ params }: Call<Events['products.stockReserved']>) =>
-					payments.whenReserved(params),
+				handler: async ({ params }: Call<Events['products.stockReserved']>) => {
+					await payments.whenReserved(params);
+				},
 			},
 			'orders.cancelled': {
 				params: aboutOrder,

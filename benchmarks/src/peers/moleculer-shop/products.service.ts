@@ -35,7 +35,9 @@ export async function productsService(broker: ServiceBroker): Promise<ServiceSch
 		events: {
 			'orders.placed': {
 				params: placed,
-				handler: ({ params }: Call<Events['orders.placed']>) => products.whenPlaced(params),
+				handler: async ({ params }: Call<Events['orders.placed']>) => {
+					await products.whenPlaced(params);
+				},
 			},
 			'orders.rejected': {
 				params: aboutOrder,

@@ -155,8 +155,8 @@ export class Orders {
 		throw new Rejection(409, 'notCancellable', { id, status: order.status });
 	}
 
-	/** Handles a result from products or payments. Only pending orders change. */
-	async report(orderId: string, news: 'captured' | Reason): Promise<void> {
+	/** Handles a result from products or payments. Returns `undefined` unless the order was pending. */
+	async report(orderId: string, news: 'captured' | Reason): Promise<Decision | undefined> {
 		const decision: Decision =
 			news === 'captured' ? { status: 'confirmed' } : { status: 'rejected', reason: news };
 		const changes = await this.#db.run(
@@ -165,10 +165,11 @@ export class Orders {
 			decision.reason ?? null,
 			orderId,
 		);
-		if (changes === 0) return;
+		if (changes === 0) return undefined;
 		this.#wake(orderId, decision);
 		if (news === 'captured') this.#emit('orders.confirmed', { orderId });
 		else this.#emit('orders.rejected', { orderId, reason: news });
+		return decision;
 	}
 
 	#wake(id: string, decision: Decision): void {
@@ -177,6 +178,7 @@ export class Orders {
 
 	/** Returns the order once it is decided, or its current state after the timeout. */
 	async #decided(id: string, waitMs: number, read: () => Order | Promise<Order>): Promise<Order> {
+		if (waitMs === 0) return read();
 		const { promise, resolve } = Promise.withResolvers<Decision | undefined>();
 		// Subscribes before reading the order, because the decision may come in between.
 		const waiting = this.#waiting.get(id) ?? new Set();

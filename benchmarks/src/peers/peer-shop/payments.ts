@@ -51,7 +51,8 @@ export class Payments {
 		return { accounts: balances.map((balance) => ({ ...balance, currency: 'EUR' })) };
 	}
 
-	async whenReserved({ orderId, total }: Events['products.stockReserved']): Promise<void> {
+	/** Charges an order once. Returns `false` if its amount is declined. */
+	async whenReserved({ orderId, total }: Events['products.stockReserved']): Promise<boolean> {
 		const { amountMinor } = total;
 		const state = amountMinor > this.#declineAboveMinor ? 'declined' : 'captured';
 		const isNew = await this.#db.transaction(async (t) => {
@@ -60,6 +61,7 @@ export class Payments {
 			return true;
 		});
 		if (isNew) this.#emit(`payments.${state}`, { orderId });
+		return state === 'captured';
 	}
 
 	async whenCancelled({ orderId }: Events['orders.cancelled']): Promise<void> {

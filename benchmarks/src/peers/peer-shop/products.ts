@@ -126,16 +126,17 @@ export class Products {
 		throw new Rejection(409, onHand < stock.reserved ? 'belowReserved' : 'stale', stock);
 	}
 
-	/** Reserves the stock for every line of an order, or for none. Ignores repeated events. */
-	async whenPlaced({ orderId, userId, lines, total }: Events['orders.placed']): Promise<void> {
+	/** Reserves the stock for every line of an order, or for none, and returns which. Ignores repeated events. */
+	async whenPlaced({ orderId, userId, lines, total }: Events['orders.placed']): Promise<boolean> {
 		try {
 			await this.#db.transaction((t) => reserve(t, orderId, lines));
 		} catch (error) {
 			if (!(error instanceof Rejection)) throw error;
 			this.#emit('products.stockRejected', { orderId });
-			return;
+			return false;
 		}
 		this.#emit('products.stockReserved', { orderId, userId, total });
+		return true;
 	}
 
 	/** Releases the reserved stock of an order. */

@@ -11,6 +11,7 @@ import type { CancelledJob } from '../../../service/job-keys.ts';
 import type { Service } from '../../../service/service.ts';
 import type { StoredCommands } from '../../../service/stored-commands.ts';
 import type { TransactionPart, TransactionRun } from '../../../work/transaction-part.ts';
+import { independentRuns } from '../model/independent-runs.ts';
 import type { Job, NewJob } from '../model/job.ts';
 import { nextMissed } from '../model/schedule.ts';
 import type { StoredTimings } from '../model/stored-timings.ts';
@@ -134,22 +135,20 @@ class JobChanges {
 		return found;
 	}
 
-	/** Keeps the order of the jobs, which is that of their ordering keys. */
+	/** Jobs that have no key in common share their round trips. The others keep their order. */
 	async #writeWithKeys(jobs: readonly NewJob[]): Promise<void> {
 		await this.#cancelling;
-		const plain: NewJob[] = [];
-		for (const job of jobs) {
-			if (job.jobKey === undefined) plain.push(job);
-			else {
-				this.#insert(plain.splice(0));
-				await this.#put(await this.#withFirstRun(job), job.jobKey);
-			}
+		for (const independent of independentRuns(jobs)) {
+			this.#insert(independent.filter(({ jobKey }) => jobKey === undefined));
+			await Promise.all(
+				independent.map((job) => job.jobKey !== undefined && this.#put(job, job.jobKey)),
+			);
 		}
-		this.#insert(plain);
 	}
 
-	async #put(job: NewJob, jobKey: string): Promise<void> {
+	async #put(given: NewJob, jobKey: string): Promise<void> {
 		const { database, host } = this.#parts;
+		const job = await this.#withFirstRun(given);
 		const placed = this.#place(job);
 		this.#openings.push(this.#openingOf(placed));
 		let replaced: SqlRow | undefined;

@@ -1,7 +1,7 @@
 import type { Migration } from '../database/migrations/migration.ts';
 import { issue } from '../database/session/issue.ts';
 import { setBased } from '../database/statements/set-based.ts';
-import { list, type Sql, sql } from '../database/statements/sql.ts';
+import { commaSeparated, list, type Sql, sql } from '../database/statements/sql.ts';
 import type { SqlSession } from '../host/database.ts';
 
 /** The work of a service that is being retried right now, or that was in flight during a crash. */
@@ -86,7 +86,7 @@ export function writeAttempts(
 			session,
 			sql`
 			insert into flotilla_attempts (work, worker, crashes, changed_at_ms)
-			values ${values.reduce((left, row) => sql`${left}, ${row}`)}
+			values ${commaSeparated(values)}
 			on conflict (work) do update set
 				worker = excluded.worker, crashes = excluded.crashes, changed_at_ms = excluded.changed_at_ms
 			where ${mayChange}`,

@@ -70,9 +70,18 @@ export function sqlOf(strings: readonly string[], parameters: SqlParameter[]): S
 export function list(values: readonly ParameterValue[]): Sql {
 	if (values.length > 1_000) throw new TypeError('a list of SQL parameters holds at most 1000');
 	if (values.length === 0) return sql`null`;
-	const strings = listStrings[values.length] ?? ['', ...values.slice(1).map(() => ', '), ''];
-	listStrings[values.length] = strings;
-	return new Piece(strings, values as readonly SqlValue[]);
+	return new Piece(commasBetween(values), values as readonly SqlValue[]);
+}
+
+/** Joins one or more pieces with commas, such as the rows of an insert. Copies each parameter once. */
+export function commaSeparated(pieces: readonly Sql[]): Sql {
+	return sqlOf(commasBetween(pieces), [...pieces]);
+}
+
+function commasBetween(items: readonly unknown[]): readonly string[] {
+	const strings = listStrings[items.length] ?? ['', ...items.slice(1).map(() => ', '), ''];
+	listStrings[items.length] = strings;
+	return strings;
 }
 
 /** Cached by length, because lists of the same length are the same piece. */

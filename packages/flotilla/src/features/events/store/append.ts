@@ -10,7 +10,7 @@
 import { batched, rowSource } from '../../../database/rows/batched-rows.ts';
 import { issue } from '../../../database/session/issue.ts';
 
-import { type Sql, sql } from '../../../database/statements/sql.ts';
+import { commaSeparated, type Sql, sql } from '../../../database/statements/sql.ts';
 import type { BatchKind, Dialect, SqlSession } from '../../../host/database.ts';
 import { eventLimits } from '../limits.ts';
 import type { LogEvent, StoredEvent, StreamEvent } from '../model/event.ts';
@@ -66,7 +66,7 @@ function appendToShared(
 	for (let first = 0; first < events.length; first += rowsAtOnce) {
 		const rows = appended.slice(first, first + rowsAtOnce);
 		const values = rows.map(({ event }) => valuesOf(pending, event));
-		const statement = sql`${intoLog} values ${values.reduce((left, row) => sql`${left}, ${row}`)}`;
+		const statement = sql`${intoLog} values ${commaSeparated(values)}`;
 		// One call appends to one stream, or to none.
 		issue(session, batched(statement, { kind: newEvents, rows, key: events[0]?.stream ?? '' }));
 	}

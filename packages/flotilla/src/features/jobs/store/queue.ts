@@ -2,7 +2,7 @@ import { serverNow } from '../../../database/clocks/shared-clock.ts';
 import { batched, rowSource } from '../../../database/rows/batched-rows.ts';
 import { issue } from '../../../database/session/issue.ts';
 import { setBased } from '../../../database/statements/set-based.ts';
-import { type Sql, sql } from '../../../database/statements/sql.ts';
+import { commaSeparated, type Sql, sql } from '../../../database/statements/sql.ts';
 import type { BatchKind, SqlSession } from '../../../host/database.ts';
 import { longestRetryDelayMs, storablePolicy } from '../../../work/retry-policy.ts';
 import { jobLimits } from '../limits.ts';
@@ -23,7 +23,7 @@ export function insertJobs(session: SqlSession, jobs: readonly PlacedJob[], now:
 	for (let first = 0; first < jobs.length; first += rowsAtOnce) {
 		const rows = jobs.slice(first, first + rowsAtOnce).map(rowOf);
 		const values = rows.map((row) => valuesOf(row, now));
-		const statement = sql`${intoJobs} values ${values.reduce((left, row) => sql`${left}, ${row}`)}`;
+		const statement = sql`${intoJobs} values ${commaSeparated(values)}`;
 		issue(session, batched(statement, { kind: newJobs, rows }));
 	}
 }

@@ -3,7 +3,7 @@ import { serverNow } from '../../../database/clocks/shared-clock.ts';
 import { batched, forKey, rowSource } from '../../../database/rows/batched-rows.ts';
 import type { Writer } from '../../../database/session/session.ts';
 import { setBased } from '../../../database/statements/set-based.ts';
-import { list, type Sql, sql } from '../../../database/statements/sql.ts';
+import { commaSeparated, list, type Sql, sql } from '../../../database/statements/sql.ts';
 import { FlotillaError, isFlotillaError } from '../../../errors/flotilla-error.ts';
 import type { BatchKind, SqlRow, SqlSession } from '../../../host/database.ts';
 import { commandOfRow } from '../../../service/stored-commands.ts';
@@ -124,7 +124,7 @@ function entryUpsert(saga: string, entries: readonly Entry[], now: Sql): Sql {
 		(row) => sql`(${saga}, ${row.step}, ${row.state}, ${row.result}, ${row.is_compensable},
 			${row.number}, ${row.schema_version}, ${row.compensation}, ${row.code_digest}, ${now})`,
 	);
-	const statement = sql`${intoJournal} values ${values.reduce((left, row) => sql`${left}, ${row}`)} ${replacingEntry}`;
+	const statement = sql`${intoJournal} values ${commaSeparated(values)} ${replacingEntry}`;
 	return batched(statement, { kind: journalEntries, rows });
 }
 

@@ -18,6 +18,8 @@ export function storedValue(value: unknown, limits: Limits): string {
 
 export function readValue(text: string): unknown {
 	if (text === '') return undefined;
+	// A reviver makes parsing several times as slow. `JSON.stringify` has written the text, so the brand has no escapes.
+	if (!text.includes('"~flotilla"')) return JSON.parse(text);
 	return JSON.parse(text, (_, value) =>
 		isDeclaredError(value) ? new DeclaredError(value.operation, value.code, value.data) : value,
 	);

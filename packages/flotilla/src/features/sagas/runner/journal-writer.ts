@@ -19,6 +19,8 @@ export interface JournalWriterParts {
 export class JournalWriter {
 	readonly #parts: JournalWriterParts;
 	#last: Promise<unknown> = Promise.resolve();
+	/** The flush that waits for its turn. */
+	#nextFlush: Promise<void> | undefined;
 	#isCommitting = false;
 
 	constructor(parts: JournalWriterParts) {
@@ -30,16 +32,18 @@ export class JournalWriter {
 		return this.#isCommitting;
 	}
 
-	/** Writes the changes of the journal, if there are any. */
+	/** Writes the changes of the journal, if there are any. Concurrent steps share one write, and begin together after it. */
 	flush(): Promise<void> {
 		const { journal, write } = this.#parts;
-		return this.#inTurn(async () => {
+		this.#nextFlush ??= this.#inTurn(async () => {
+			this.#nextFlush = undefined;
 			await writeOverflow(journal, write);
 			const changes = journal.unwritten;
 			if (changes.entries.length + changes.taken.length === 0) return;
 			await write(changes);
 			journal.written(changes);
 		});
+		return this.#nextFlush;
 	}
 
 	/**
@@ -55,6 +59,8 @@ export class JournalWriter {
 		committed?: () => void,
 	): Promise<void> {
 		const { journal, write, transact } = this.#parts;
+		// A step that the code requests after this one also begins after it.
+		this.#nextFlush = undefined;
 		return this.#inTurn(async () => {
 			await writeOverflow(journal, write);
 			try {

@@ -35,6 +35,8 @@ const ALLOWED: Readonly<Record<string, string>> = {
 	'packages/flotilla/src/database/server/sharing/reach.ts parsedCode':
 		'a pure function of stored code, kept',
 	'packages/flotilla/src/sql/tokens.ts phrases': 'a pure function of a phrase, kept',
+	'packages/flotilla/src/features/crdt/state-size.ts knownBytes':
+		'a pure function of an entry, kept',
 	'packages/flotilla/src/database/statements/sql.ts listStrings':
 		'a pure function of a length, kept',
 	'packages/flotilla/src/database/migrations/migration-steps.ts knownTexts':

@@ -16,6 +16,7 @@ import type { Telemetry } from '../../telemetry/telemetry.ts';
 import { Journal, type JournalParts } from './journal.ts';
 import { crdtLimits } from './limits.ts';
 import { SHARDS, type ShardState, shardOf } from './shard.ts';
+import { entriesBytes, stateBytes } from './state-size.ts';
 
 interface CrdtStoreParts extends Omit<JournalParts, 'states'> {
 	readonly telemetry: Telemetry;
@@ -119,7 +120,7 @@ export class CrdtStore implements CrdtReplica {
 			const state = this.#shards.get(next);
 			if (state === undefined || this.#digestOf(state) === digests[next]) continue;
 			states.push([next, state]);
-			sizeBytes += bytesOf(state);
+			sizeBytes += stateBytes(state);
 		}
 		// No dot leaves before it is durable, or a restart would use it again.
 		if (states.length > 0) await this.#journal.append([]);
@@ -157,11 +158,12 @@ export class CrdtStore implements CrdtReplica {
 
 	/** Rejects only growth, so that a value which merges have made too large can shrink again. */
 	#checkRoom(path: CrdtPath, before: CrdtState, after: CrdtState): void {
-		const sizeIn = (state: CrdtState): number => bytesOf(dotStore.under(state, path.slice(0, 2)));
+		const sizeIn = (state: CrdtState): number =>
+			entriesBytes(dotStore.under(state, path.slice(0, 2)));
 		const sizeBytes = sizeIn(after);
 		if (sizeBytes <= sizeIn(before)) return;
 		const isTooLarge = sizeBytes > crdtLimits.valueBytes;
-		if (!isTooLarge && bytesOf(after) <= crdtLimits.serviceBytes / SHARDS) return;
+		if (!isTooLarge && stateBytes(after) <= crdtLimits.serviceBytes / SHARDS) return;
 		const reason = isTooLarge
 			? `it would have ${sizeBytes} bytes, more than ${crdtLimits.valueBytes}`
 			: `its part of the ${crdtLimits.serviceBytes} bytes for all values of the service is full`;
@@ -182,10 +184,6 @@ export class CrdtStore implements CrdtReplica {
 	#subjectOf([name = '']: CrdtPath): string {
 		return `The CRDT '${givenId(name)}' of ${this.#parts.service}`;
 	}
-}
-
-function bytesOf(value: unknown): number {
-	return new TextEncoder().encode(JSON.stringify(value)).length;
 }
 
 /** Why a context must not write: a change of a CRDT cannot be rolled back. */

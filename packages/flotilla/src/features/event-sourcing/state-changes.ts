@@ -9,19 +9,35 @@ export interface StateChange {
 }
 
 /** Compares two JSON values. Compares arrays index by index. */
-export function stateChanges(before: unknown, after: unknown, path = ''): readonly StateChange[] {
-	if (before === after) return [];
-	if (!isNested(before) || !isNested(after) || Array.isArray(before) !== Array.isArray(after)) {
-		return [
-			{ path, ...(before !== undefined && { before }), ...(after !== undefined && { after }) },
-		];
+export function stateChanges(before: unknown, after: unknown): readonly StateChange[] {
+	const changes: StateChange[] = [];
+	// An event changes few parts of a state, so only those get a path.
+	const keys: string[] = [];
+	function compare(before: unknown, after: unknown): void {
+		if (before === after) return;
+		if (!isNested(before) || !isNested(after) || Array.isArray(before) !== Array.isArray(after)) {
+			const path = keys.map((key) => `/${pointerSegment(key)}`).join('');
+			changes.push({
+				path,
+				...(before !== undefined && { before }),
+				...(after !== undefined && { after }),
+			});
+			return;
+		}
+		for (const key of Object.keys(before))
+			compareAt(key, before[key], Object.hasOwn(after, key) ? after[key] : undefined);
+		for (const key of Object.keys(after))
+			if (!Object.hasOwn(before, key)) compareAt(key, undefined, after[key]);
 	}
-	const [old, now] = [new Map(Object.entries(before)), new Map(Object.entries(after))];
-	return [...new Set([...old.keys(), ...now.keys()])].flatMap((key) =>
-		stateChanges(old.get(key), now.get(key), `${path}/${pointerSegment(key)}`),
-	);
+	function compareAt(key: string, before: unknown, after: unknown): void {
+		keys.push(key);
+		compare(before, after);
+		keys.pop();
+	}
+	compare(before, after);
+	return changes;
 }
 
-function isNested(value: unknown): value is object {
+function isNested(value: unknown): value is Readonly<Record<string, unknown>> {
 	return typeof value === 'object' && value !== null;
 }

@@ -13,6 +13,15 @@ import type { RequestCost } from './request-cost.ts';
 
 type Values = Readonly<Record<string, unknown>>;
 
+/** Reads a value that is not `null`. */
+type Reader = (value: unknown) => unknown;
+
+interface FieldPlan {
+	readonly name: string;
+	readonly mayBeNull: boolean;
+	readonly reader: Reader;
+}
+
 interface Place {
 	readonly info: GraphQLResolveInfo;
 	readonly cost: RequestCost;
@@ -29,27 +38,42 @@ export function inputOf(operation: Operation, given: Values, { info, cost }: Pla
 	// A variable that is used many times makes a large input of a small request.
 	cost.addValue(given);
 	const field = info.parentType.getFields()[info.fieldName];
-	const input = read(field?.args ?? [], given);
+	const input = read(plansOf(field?.args ?? []), given);
 	rejectUnknownFields(operation, input);
 	return input;
 }
 
-function read(fields: Iterable<GraphQLArgument | GraphQLInputField>, given: Values): Values {
+function read(plans: readonly FieldPlan[], given: Values): Values {
 	const input: Record<string, unknown> = {};
-	for (const { name, type, extensions } of fields) {
+	for (const { name, mayBeNull, reader } of plans) {
 		const value = given[name];
-		if (value === undefined || (value === null && extensions.mayBeNull !== true)) continue;
-		input[name] = readValue(type, value);
+		if (value === undefined || (value === null && !mayBeNull)) continue;
+		input[name] = value === null ? null : reader(value);
 	}
 	return input;
 }
 
-function readValue(type: GraphQLInputType, value: unknown): unknown {
-	if (isNonNullType(type)) return readValue(type.ofType, value);
-	if (value === null) return null;
+function plansOf(fields: readonly (GraphQLArgument | GraphQLInputField)[]): readonly FieldPlan[] {
+	return fields.map(({ name, type, extensions }) => ({
+		name,
+		mayBeNull: extensions.mayBeNull === true,
+		reader: readerOf(type),
+	}));
+}
+
+/** Inspects a type once for all items of a list. */
+function readerOf(type: GraphQLInputType): Reader {
+	if (isNonNullType(type)) return readerOf(type.ofType);
 	if (isListType(type)) {
-		return (value as readonly unknown[]).map((item) => readValue(type.ofType, item));
+		const reader = readerOf(type.ofType);
+		return (items) =>
+			(items as readonly unknown[]).map((item) => (item === null ? null : reader(item)));
 	}
-	if (isInputObjectType(type)) return read(Object.values(type.getFields()), value as Values);
-	return value;
+	if (!isInputObjectType(type)) return (value) => value;
+	// A type may contain itself, so its fields are planned when the first value arrives.
+	let plans: readonly FieldPlan[] | undefined;
+	return (value) => {
+		plans ??= plansOf(Object.values(type.getFields()));
+		return read(plans, value as Values);
+	};
 }

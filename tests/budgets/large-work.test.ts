@@ -5,6 +5,7 @@ import { mkdtempDisposable } from 'node:fs/promises';
 import { Session } from 'node:inspector/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { StatementSync } from 'node:sqlite';
 import { after, type TestContext, test } from 'node:test';
 import type { CrdtSet } from 'flotilla/crdt';
 
@@ -124,6 +125,17 @@ test('the statement for ten times as many jobs takes at most ten times the steps
 		10,
 		steps(/statements\/sql\.ts sqlOf/, (count) => client.enqueue({ count })),
 	));
+
+// Binding takes time in the square of their number.
+test('SQLite gets no more numbered parameters in one statement for more jobs', (t) =>
+	assertGrowth(t, 1, async (count) => {
+		const run = t.mock.method(StatementSync.prototype, 'run');
+		await client.enqueue({ count });
+		run.mock.restore();
+		const texts = run.mock.calls.map((call) => (call.this as StatementSync).sourceSQL);
+		// Background work runs short statements too.
+		return Math.max(32, ...texts.map((text) => text.match(/\?\d/g)?.length ?? 0));
+	}));
 
 test('concurrent steps of a saga begin with one write of the journal', (t) =>
 	assertGrowth(

@@ -10,6 +10,7 @@ import type {
 import type { SqlRow } from '../host/database.ts';
 import { codeOf } from '../sql/lexer.ts';
 import { isSyntax } from '../sql/tokens.ts';
+import { compiledForBinding } from './sqlite-parameters.ts';
 import { rawRows, typedRows } from './typed-rows.ts';
 
 /**
@@ -106,7 +107,7 @@ export class NodeSqliteConnection implements ChangesetConnection {
 	}
 
 	prepare(sql: string): SqliteStatement {
-		const statement = this.#database.prepare(sql);
+		const statement = compiledForBinding(this.#database, sql);
 		const rest = sql.slice(statement.sourceSQL.length);
 		if (!codeOf(rest, 'sqlite').every((token) => isSyntax(token, ';'))) {
 			throw new TypeError(`only one statement is allowed here, but more follows: ${rest.trim()}`);

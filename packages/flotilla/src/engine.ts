@@ -5,7 +5,12 @@
  * @module
  */
 
-export type { ServerConnection, TransactionStart } from './database/server/server-connection.ts';
+export type {
+	LeftState,
+	ServerConnection,
+	SessionCheck,
+	TransactionStart,
+} from './database/server/server-connection.ts';
 export { ServerDatabase, type ServerDatabaseOptions } from './database/server/server-database.ts';
 export type { ReplicaServer } from './database/server/server-replica.ts';
 export type {

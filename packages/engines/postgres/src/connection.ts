@@ -1,8 +1,10 @@
 import { FlotillaError, sql } from 'flotilla';
 import type {
 	AutocommitSession,
+	LeftState,
 	PreparedTransaction,
 	ServerConnection,
+	SessionCheck,
 	SqlResult,
 	SqlRow,
 	SqlStatement,
@@ -106,10 +108,13 @@ export class PostgresConnection implements ServerConnection {
 	#locked: unknown;
 	#settingsBeforeLock = '{}';
 	#heartbeat: NodeJS.Timeout | undefined;
-	#mayLeaveState: ((statement: SqlStatement) => boolean) | undefined;
+	#mayLeaveState: ((statement: SqlStatement) => LeftState) | undefined;
 	/** Whether a statement of the open transaction may have left state in the session. */
 	#needsReset = false;
-	#reset: readonly PostgresStatement[] | undefined;
+	/** Those that can show instead that its statements have left none. */
+	readonly #checks: SessionCheck[] = [];
+	/** Applies the settings again after a reset. */
+	#applying: PostgresStatement | undefined;
 
 	/**
 	 * Opens a connection. Rejects with `FLOTILLA_DATABASE_UNAVAILABLE`; its cause is the error of the
@@ -232,7 +237,7 @@ export class PostgresConnection implements ServerConnection {
 		this.#onLost = listener;
 	}
 
-	resetAfter(mayLeaveState: (statement: SqlStatement) => boolean): void {
+	resetAfter(mayLeaveState: (statement: SqlStatement) => LeftState): void {
 		this.#mayLeaveState = mayLeaveState;
 	}
 
@@ -244,10 +249,10 @@ export class PostgresConnection implements ServerConnection {
 			throw new FlotillaError('FLOTILLA_DATABASE_STATEMENT', message);
 		}
 		const role = savepoint?.action === 'rollback' ? 'recover' : 'inner';
-		const step = new Step(this.#options.texts.of(statement), role, values.map(toParameter));
+		const step = this.#stepOf(statement, role);
 		const result = () => resultOf(step, statement);
 		// A migration restores its session itself.
-		if (this.#locked === undefined && this.#mayLeaveState?.(statement)) this.#needsReset = true;
+		if (this.#locked === undefined) this.#noteState(this.#mayLeaveState?.(statement) ?? false);
 		if (start === undefined && this.#isInTransaction) return this.#pipeline.request([step], result);
 		const steps = this.#begin(start ?? SNAPSHOT);
 		steps.push(step);
@@ -258,23 +263,39 @@ export class PostgresConnection implements ServerConnection {
 		return this.#followedByReset(this.#pipeline.request(steps, result));
 	}
 
-	/** Resets the session behind a request that ends its transaction, if that is needed. */
+	#noteState(left: LeftState): void {
+		if (left === false) return;
+		// A pooler keeps the session of a connection that closes, and a standby may not have the function yet.
+		if (left === true || this.isPooled || this.#options.isReplica) this.#needsReset = true;
+		else this.#checks.push(...left.filter((check) => !this.#checks.includes(check)));
+	}
+
+	/** Resets or checks the session behind a request that ends its transaction, if that is needed. */
 	#followedByReset<T>(request: Promise<T>): Promise<T> {
-		if (!this.#needsReset || this.#isInTransaction) return request;
+		if (this.#isInTransaction || (!this.#needsReset && this.#checks.length === 0)) return request;
+		const checks = this.#checks.splice(0);
+		const steps = this.#needsReset
+			? this.#resetSteps()
+			: checks.map(({ statement }) => this.#stepOf(statement));
 		this.#needsReset = false;
-		this.#reset ??= this.#resetStatements();
-		const close = () => this.close();
 		// After a failure, COMMIT leaves with the next transaction. So the first request must not wait for it.
-		this.#send(this.#reset.map((statement) => new Step(statement, 'inner'))).catch(close);
-		this.#send([this.#control('commit', 'end')]).catch(close);
+		this.#send([this.#control(BEGIN_ON_STANDBY), ...steps]).catch(() => {
+			for (const { failed } of checks) failed();
+			return this.close();
+		});
+		this.#send([this.#control('commit', 'end')]).catch(() => this.close());
 		return request;
 	}
 
-	#resetStatements(): readonly PostgresStatement[] {
-		const { texts } = this.#options;
-		const reset = [BEGIN_ON_STANDBY, ...SESSION_RESET].map((text) => texts.control(text));
-		if (this.isPooled) return reset;
-		return [...reset, texts.control(applying(this.#settings, false), 'settings')];
+	#resetSteps(): Step[] {
+		const steps = SESSION_RESET.map((text) => this.#control(text));
+		if (this.isPooled) return steps;
+		this.#applying ??= this.#options.texts.control(applying(this.#settings, false), 'settings');
+		return [...steps, new Step(this.#applying, 'inner')];
+	}
+
+	#stepOf(statement: SqlStatement, role: Role = 'inner'): Step {
+		return new Step(this.#options.texts.of(statement), role, statement.values.map(toParameter));
 	}
 
 	takeTurn(start: TransactionStart): Promise<void> {

@@ -242,6 +242,27 @@ test('slow transactions get a connection each', { skip }, async () => {
 	assert.deepEqual(events.slice(0, 6), Array(6).fill('began'));
 });
 
+test('a harmless trigger costs one check, which finds that another process has replaced it', {
+	skip,
+}, async () => {
+	await using opened = new AsyncDisposableStack();
+	const { database, proxy, admin, rehearse } = await open(opened);
+	const tenant = sql`select coalesce(current_setting('app.tenant', true), '') as tenant`;
+	const work = async (t: SqlSession) => {
+		const { rows } = await t.query(tenant);
+		await count(t);
+		return rows[0]?.tenant;
+	};
+	await rehearse(work);
+	const before = proxy.traffic().statements;
+	await database.transaction(work);
+	assert.equal(proxy.traffic().statements - before, 3);
+	await admin.unsafe(`create or replace function touch() returns trigger language plpgsql
+		as $$ begin perform set_config('app.tenant', 'ann', false); return new; end $$`);
+	assert.deepEqual(await times(5, () => database.transaction(work)), Array(5).fill(''));
+	assert.equal(await database.snapshot(read), 9);
+});
+
 test('a session whose reset fails serves nobody else', { skip }, async () => {
 	await using opened = new AsyncDisposableStack();
 	const { database, admin } = await open(opened);

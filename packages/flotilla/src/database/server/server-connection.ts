@@ -28,10 +28,10 @@ export interface ServerConnection {
 	onLost(listener: () => void): void;
 
 	/**
-	 * From now on, resets the session after each transaction with a statement for which `mayLeaveState` is true, before any
+	 * From now on, resets the session after each transaction with a statement that may have left state in it, before any
 	 * other can use it. Absent if sessions have no state.
 	 */
-	resetAfter?(mayLeaveState: (statement: SqlStatement) => boolean): void;
+	resetAfter?(mayLeaveState: (statement: SqlStatement) => LeftState): void;
 
 	/**
 	 * Runs a statement. With `start`, begins a transaction in the same round trip. Rejects with
@@ -96,6 +96,17 @@ export interface ServerConnection {
 	 * Closes the connection immediately; the server rolls back an open transaction. Never rejects.
 	 */
 	close(): Promise<void>;
+}
+
+/** Whether a statement may have left state in its session. With checks: only if one of them fails. */
+export type LeftState = boolean | readonly SessionCheck[];
+
+/** A cheaper way than a reset, for a stored function that leaves no state unless it has been replaced. */
+export interface SessionCheck {
+	/** Fails if it has. It must run in a transaction that begins after the end of the statement's own. */
+	readonly statement: SqlStatement;
+	/** Call it after a failure. The session must not be used again. */
+	readonly failed: () => void;
 }
 
 /** The options of a new transaction. */

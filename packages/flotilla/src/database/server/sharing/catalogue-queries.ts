@@ -43,6 +43,8 @@ export interface CatalogueObject {
 	readonly id: number;
 	/** Changes with its definition. See `stampOf`. */
 	readonly stamp: number;
+	/** For a function: the transaction that has written its definition. */
+	readonly writtenIn?: number;
 	/** Whether the names in its code may be found on another search path. */
 	readonly hasOwnPath: boolean;
 	readonly parts: readonly Part[];
@@ -88,6 +90,13 @@ export function askUnchanged(objects: Iterable<CatalogueObject>): SqlStatement {
 /** Fails if they are not, so that a COMMIT can follow without waiting for the response. */
 export function requireUnchanged(objects: Iterable<CatalogueObject>): SqlStatement {
 	return withIds(objects, (isSame) => sql`1 / (${isSame})::int`);
+}
+
+/** Fails if a function has been replaced or dropped. It costs a fraction of `requireUnchanged`. */
+export function requireSameFunction({ id, writtenIn }: CatalogueObject): SqlStatement {
+	return sql`
+		select 1 / count(*) as is_same from pg_catalog.pg_proc
+		where oid = ${String(id)}::text::oid and xmin = ${String(writtenIn)}::text::xid`;
 }
 
 /** The tables and views in the service's own schema. */
@@ -280,6 +289,7 @@ export function lookUp(kind: ObjectKind, names: readonly ObjectName[]): SqlState
 		select w.index, json_strip_nulls(json_build_object(
 			'id', o.oid::int8,
 			'stamp', case when o.oid < 16384 and o.tableoid <> 'pg_namespace'::regclass then 0 else ${stampOf(sql`array[o.oid]`)} end,
+			'writtenIn', case when o.tableoid = 'pg_proc'::regclass then o.xmin::text::int8 end,
 			'hasOwnPath', has_own_path,
 			'parts', array(${parts})))::text as object
 		from json_to_recordset(${wanted}::text::json) as w (index int, schema text, name name, is_listed boolean) ${objects}`;

@@ -2,8 +2,15 @@ import type { Clock } from '../../../host/clock.ts';
 import type { SharingObstacle, SqlResult, SqlStatement } from '../../../host/database.ts';
 import { descriptionOf } from '../../../sql/describe.ts';
 import { excerpt } from '../../session/session-run.ts';
+import type { LeftState, SessionCheck } from '../server-connection.ts';
 import { Catalogue } from './catalogue.ts';
-import { ownTables, type Part, requireUnchanged } from './catalogue-queries.ts';
+import {
+	type CatalogueObject,
+	ownTables,
+	type Part,
+	requireSameFunction,
+	requireUnchanged,
+} from './catalogue-queries.ts';
 import { hazardWords, outlastsTransaction } from './hazards.ts';
 import {
 	isSelfContained,
@@ -36,7 +43,7 @@ export interface PostgresSharingParts {
 interface Finding extends Proof {
 	readonly obstacle: Obstacle | undefined;
 	readonly needsOnlyOwnCommit: boolean;
-	readonly mayLeaveState: boolean;
+	readonly mayLeaveState: LeftState;
 	/** Whether it names only the platform's tables, which have no dates. */
 	readonly isOfPlatform: boolean;
 }
@@ -60,6 +67,7 @@ export class PostgresSharing implements Sharing {
 	#findings = new WeakMap<Template, Finding>();
 	/** The statements of this class, which must not be looked up in turn. */
 	readonly #own = new WeakSet<Template>();
+	readonly #checks = new WeakMap<CatalogueObject, SessionCheck>();
 	readonly #pending = new Set<Template>();
 	/** The obstacles that have made transactions run alone. */
 	readonly #met = new Map<string, Obstacle>();
@@ -94,10 +102,10 @@ export class PostgresSharing implements Sharing {
 		return objects.length === 0 ? undefined : this.#asOwn(requireUnchanged(objects));
 	}
 
-	mayLeaveState({ strings }: SqlStatement): boolean {
+	mayLeaveState({ strings }: SqlStatement): LeftState {
 		const finding = this.#findingOf(strings);
 		if (finding === undefined) return true;
-		const restsOnSchema = finding.objects.length > 0 || finding.mayLeaveState;
+		const restsOnSchema = finding.objects.length > 0 || finding.mayLeaveState !== false;
 		if (restsOnSchema && this.#isDue) this.#plan();
 		return finding.mayLeaveState;
 	}
@@ -148,15 +156,26 @@ export class PostgresSharing implements Sharing {
 			objects: [...reach.objects],
 			obstacle: this.#obstaclesOf(reach)[0],
 			needsOnlyOwnCommit: needsOnlyOwnCommit(description, reach.obstacles),
-			// Another process may replace a function at any time, and only a group checks that before it commits.
-			mayLeaveState:
-				reach.obstacles.some(({ hazard }) => outlastsTransaction(hazard)) ||
-				[...reach.objects].some(({ parts }) => parts.some(isRoutine)),
+			mayLeaveState: this.#stateAfter(reach),
 			isOfPlatform:
 				description.isUnderstood && description.tables.length > 0 && isSelfContained(description),
 		};
 		this.#findings.set(template, finding);
 		return finding;
+	}
+
+	/** Another process may replace a function at any time, and only a group checks that before it commits. */
+	#stateAfter({ obstacles, objects }: Reach): LeftState {
+		const routines = [...objects].filter(({ parts }) => parts.some(isRoutine));
+		if (routines.length === 0) return obstacles.some(({ hazard }) => outlastsTransaction(hazard));
+		const isHarmless = obstacles.every(({ hazard }) => hazard === 'time');
+		if (!isHarmless || routines.some(({ writtenIn }) => writtenIn === undefined)) return true;
+		return routines.map((routine) =>
+			this.#checks.getOrInsertComputed(routine, () => ({
+				statement: requireSameFunction(routine),
+				failed: () => this.forget(),
+			})),
+		);
 	}
 
 	#obstaclesOf({ obstacles }: Reach): readonly Obstacle[] {

@@ -1,4 +1,5 @@
 import type { SharingObstacle, SqlStatement } from '../../../host/database.ts';
+import type { LeftState } from '../server-connection.ts';
 import type { CatalogueObject } from './catalogue-queries.ts';
 
 /** Why a statement may share a transaction of the server. */
@@ -24,7 +25,7 @@ export interface Sharing {
 	/** Returns a statement that fails if the schema has changed since the proofs; `undefined` if they do not depend on it. */
 	guardOf(proofs: ReadonlySet<Proof>): SqlStatement | undefined;
 	/** Whether the session must be reset after the transaction of a statement. */
-	mayLeaveState(statement: SqlStatement): boolean;
+	mayLeaveState(statement: SqlStatement): LeftState;
 	/** Called when the schema may have changed. */
 	forget(): void;
 	/** See `Database.sharingObstacles`. */

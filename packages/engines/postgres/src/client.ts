@@ -4,6 +4,7 @@ import type { SecureVersion, ConnectionOptions as TlsOptions } from 'node:tls';
 import { FlotillaError } from 'flotilla';
 import { toolPrefix } from 'flotilla/internal';
 import pg from 'pg';
+import { speedUpRows } from './data-rows.ts';
 
 /** The default timeout for connecting to a server that does not respond. */
 export const CONNECT_TIMEOUT_MS = 10_000;
@@ -123,6 +124,7 @@ async function tlsOptionsOf(parameters: URLSearchParams, mode: string): Promise<
 
 async function connect(config: pg.ClientConfig, parameters: URLSearchParams): Promise<OpenClient> {
 	const client = new pg.Client(config);
+	speedUpRows(client);
 	let processId = 0;
 	if (parameters.get('pgbouncer') !== 'true') {
 		client.connection.once('backendKeyData', ({ processID }) => {

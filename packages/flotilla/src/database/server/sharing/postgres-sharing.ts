@@ -69,7 +69,7 @@ export class PostgresSharing implements Sharing {
 	readonly #own = new WeakSet<Template>();
 	readonly #checks = new WeakMap<CatalogueObject, SessionCheck>();
 	readonly #pending = new Set<Template>();
-	/** The obstacles that have made transactions run alone. */
+	/** The obstacles that transactions have met. */
 	readonly #met = new Map<string, Obstacle>();
 	#isAsking = false;
 	#checkedAtMs: number;

@@ -221,6 +221,35 @@ test('a transaction that waits for a lock holds up neither those before nor thos
 	await blocked;
 });
 
+for (const [kind, statement] of Object.entries({
+	'a deferred constraint': sql`insert into links values ('taken')`,
+	'a constraint that another process has just deferred': sql`insert into late_links values ('taken')`,
+})) {
+	test(`a COMMIT that waits for a lock because of ${kind} succeeds, and holds up no other`, {
+		skip,
+	}, async () => {
+		await using opened = new AsyncDisposableStack();
+		// A known constraint needs a second connection.
+		const { database, admin, rehearse } = await open(opened, {
+			isTimed: kind === 'a deferred constraint',
+		});
+		await admin.unsafe(
+			'create table late_links (note text constraint link references notes, at timestamptz default now())',
+		);
+		const link = (t: SqlSession) => write(t, statement);
+		const other = (t: SqlSession) => write(t, sql`insert into notes (id) values (${randomUUID()})`);
+		await rehearse((t) => other(t).then(() => link(t)));
+		await admin.unsafe(
+			'alter table late_links alter constraint link deferrable initially deferred',
+		);
+		await admin.unsafe("begin; select from notes where id = 'taken' for update");
+		const all = [other, link, other].map((work) => database.transaction(work));
+		await Promise.all([all[0], all[2]]);
+		await admin.unsafe('rollback');
+		await all[1];
+	});
+}
+
 test('slow transactions get a connection each', { skip }, async () => {
 	await using opened = new AsyncDisposableStack();
 	const { database, rehearse } = await open(opened, { isTimed: true });

@@ -243,7 +243,12 @@ test('a session is reset after a function that another process has just replaced
 	]);
 });
 
-const Bank = contract('bank', { version: 1, commands: { deposit: { timeoutMs: 60_000 } } });
+/** With an event, the platform's own statements lock its log at the start. They are no obstacles that a user could remove. */
+const Bank = contract('bank', {
+	version: 1,
+	commands: { deposit: { timeoutMs: 60_000 } },
+	events: { closed: { data: z.object({ id: z.string() }), key: 'id' } },
+});
 
 const ledger = `
 	create table ledger (balance bigint not null, created_at timestamptz not null default now());

@@ -115,7 +115,7 @@ export class GroupConnection {
 			await (preparedAs === undefined ? connection.commit() : connection.prepare(preparedAs));
 			return undefined;
 		} catch (error) {
-			return { error };
+			return { error: this.failure === undefined ? this.#noted(error) : error };
 		}
 	}
 
@@ -143,14 +143,15 @@ export class GroupConnection {
 	}
 
 	#failed(error: unknown, origin: Origin): void {
-		if (this.failure !== undefined) {
-			this.fail({ error, ...origin });
-			return;
-		}
+		this.fail({ error: this.failure === undefined ? this.#noted(error) : error, ...origin });
+	}
+
+	/** Takes note of the first error. One that comes from the short timeout for locks becomes a conflict. */
+	#noted(error: unknown): unknown {
 		const { isLocked, isTimeout } = isFlotillaError(error) ? error.details : noDetails;
 		this.hasTimedOut ||= isTimeout === true;
 		this.wasBlocked = isLocked === true && this.#start.lockTimeoutMs !== undefined;
-		this.failure = { error: this.wasBlocked ? blocked(error) : error, ...origin };
+		return this.wasBlocked ? blocked(error) : error;
 	}
 
 	readonly #succeeded = (): void => {

@@ -314,6 +314,7 @@ export class TransactionGroup {
 		if (proof === 'unproved') return 'alone';
 		if (typeof proof === 'string') {
 			const detour = proof === 'own commit' ? 'first' : 'alone';
+			if (needsProofs) sharing.refused(statement);
 			const isNews = needsProofs && (detour === 'alone' || !this.isSealed);
 			if (isNews && run.first !== undefined) history.metObstacle(run.first, detour);
 			return detour;

@@ -91,10 +91,6 @@ export function isKnownByName({ name }: FunctionCall): boolean {
 	return SHAREABLE.has(name) || TIME.has(name) || OF_TRANSACTION.has(name);
 }
 
-export function outlastsTransaction(hazard: Hazard): boolean {
-	return hazard === 'session' || hazard === 'unknown';
-}
-
 export function mayMeanNow(text: string): boolean {
 	return NOW.test(text);
 }

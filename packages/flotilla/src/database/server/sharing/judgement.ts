@@ -7,13 +7,7 @@ import {
 } from '../../../sql/description.ts';
 import { isSqlArray } from '../../statements/postgres-parameters.ts';
 import type { CatalogueObject, ObjectName } from './catalogue-queries.ts';
-import {
-	isKnownByName,
-	isPlatformFunction,
-	mayMeanNow,
-	outlastsTransaction,
-	SHAREABLE,
-} from './hazards.ts';
+import { isKnownByName, isPlatformFunction, mayMeanNow, SHAREABLE } from './hazards.ts';
 import { isPlatformTable, type KnownObjects, type Obstacle, type Reach, reachOf } from './reach.ts';
 
 /** The allow-list of verbs. */
@@ -36,7 +30,10 @@ export function judge(description: Description, label: string, known: KnownObjec
 	return reach;
 }
 
-/** Whether a transaction of its own is all that a statement with these obstacles needs. Pure. */
+/**
+ * Whether a transaction of its own is all that a statement with these obstacles needs. A deferred check may hold up the next one
+ * on its connection, because COMMIT has no timeout. Pure.
+ */
 export function needsOnlyOwnCommit(
 	description: Description,
 	obstacles: readonly Obstacle[],
@@ -44,7 +41,7 @@ export function needsOnlyOwnCommit(
 	return (
 		description.isUnderstood &&
 		SHAREABLE_VERBS.includes(description.verb) &&
-		!obstacles.some(({ hazard }) => outlastsTransaction(hazard))
+		obstacles.every(({ hazard }) => hazard === 'time' || hazard === 'transaction')
 	);
 }
 

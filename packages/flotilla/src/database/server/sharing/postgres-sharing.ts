@@ -11,7 +11,7 @@ import {
 	requireSameFunction,
 	requireUnchanged,
 } from './catalogue-queries.ts';
-import { hazardWords, outlastsTransaction } from './hazards.ts';
+import { hazardWords } from './hazards.ts';
 import {
 	isSelfContained,
 	judge,
@@ -69,7 +69,7 @@ export class PostgresSharing implements Sharing {
 	readonly #own = new WeakSet<Template>();
 	readonly #checks = new WeakMap<CatalogueObject, SessionCheck>();
 	readonly #pending = new Set<Template>();
-	/** The obstacles that transactions have met. */
+	/** The obstacles that have kept transactions from sharing a commit. */
 	readonly #met = new Map<string, Obstacle>();
 	#isAsking = false;
 	#checkedAtMs: number;
@@ -93,8 +93,13 @@ export class PostgresSharing implements Sharing {
 			const hasNow = !isOfPlatform && !this.#parts.sharedNow && values.some(mayHoldNow);
 			return hasNow ? 'own commit' : finding;
 		}
-		if (this.#met.size < STATEMENTS_MAX) this.#met.set(obstacle.object, obstacle);
 		return finding.needsOnlyOwnCommit ? 'own commit' : 'obstacle';
+	}
+
+	refused({ strings }: SqlStatement): void {
+		const obstacle = this.#findings.get(strings)?.obstacle;
+		if (obstacle !== undefined && this.#met.size < STATEMENTS_MAX)
+			this.#met.set(obstacle.object, obstacle);
 	}
 
 	guardOf(proofs: ReadonlySet<Proof>): SqlStatement | undefined {
@@ -167,7 +172,8 @@ export class PostgresSharing implements Sharing {
 	/** Another process may replace a function at any time, and only a group checks that before it commits. */
 	#stateAfter({ obstacles, objects }: Reach): LeftState {
 		const routines = [...objects].filter(({ parts }) => parts.some(isRoutine));
-		if (routines.length === 0) return obstacles.some(({ hazard }) => outlastsTransaction(hazard));
+		if (routines.length === 0)
+			return obstacles.some(({ hazard }) => hazard === 'session' || hazard === 'unknown');
 		const isHarmless = obstacles.every(({ hazard }) => hazard === 'time');
 		if (!isHarmless || routines.some(({ writtenIn }) => writtenIn === undefined)) return true;
 		return routines.map((routine) =>

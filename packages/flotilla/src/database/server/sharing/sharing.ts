@@ -22,6 +22,8 @@ export interface Sharing {
 	/** Whether no transactions may. Never rejects. */
 	forbidsGroups(): Promise<boolean>;
 	proofOf(statement: SqlStatement): Proof | Refusal;
+	/** Called for a statement without a proof whose transaction had neighbors, so that operators learn of it. */
+	refused(statement: SqlStatement): void;
 	/** Returns a statement that fails if the schema has changed since the proofs; `undefined` if they do not depend on it. */
 	guardOf(proofs: ReadonlySet<Proof>): SqlStatement | undefined;
 	/** Whether the session must be reset after the transaction of a statement. */

@@ -36,6 +36,8 @@ export class SqliteSharing implements Sharing {
 		return needsNoSchema;
 	}
 
+	refused(): void {}
+
 	guardOf(): undefined {
 		return undefined;
 	}

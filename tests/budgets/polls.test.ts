@@ -57,6 +57,21 @@ test('without a change, 5 streams read each second, and an event adds only a few
 	assert.ok(perSecond(startMs, /from marks/) <= 32 + 2 * 5);
 });
 
+test('a command without a transaction wakes no stream', async () => {
+	const options = { ...common, instances: 1 };
+	const { failures, entries } = await simulate(office, options, async (world) => {
+		const boards = world.client(Boards);
+		await watchAll(world, (id) => boards.watch({ id }));
+		for (let seconds = 0; seconds < 10; seconds++) {
+			await boards.ping();
+			await world.sleep(1_000);
+		}
+	});
+	assert.deepEqual(failures, []);
+	const reads = entries.filter(({ kind, text }) => kind === 'sql' && text.includes('from marks'));
+	assert.ok(reads.length < 4 * STREAMS, `${reads.length} reads`);
+});
+
 const topologies = {
 	'one process': { instances: 'one process' },
 	'two instances': { instances: 2 },

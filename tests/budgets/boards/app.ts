@@ -26,6 +26,7 @@ const boards = service(Boards, { migrations }, ({ tx, live }) => ({
 			),
 	},
 	commands: {
+		ping: () => {},
 		mark: ({ id, keys }) =>
 			tx(async (t) => {
 				await t.run`

@@ -12,6 +12,8 @@ export const Boards = contract('boards', {
 	commands: {
 		/** Marks a board, and emits an event for each of the keys. */
 		mark: { input: Id.extend({ keys: z.array(z.string()) }) },
+		/** Changes nothing. */
+		ping: {},
 	},
 	events: { marked: { data: Id, key: 'id' } },
 });

@@ -25,6 +25,7 @@ export interface OpenWriter {
 class WriterSession implements SqlSession, Nesting {
 	/** Most transactions have none. */
 	savepoints: Savepoints | undefined;
+	hasWork = false;
 	readonly #session: SqlSession;
 
 	constructor(session: SqlSession) {
@@ -32,6 +33,7 @@ class WriterSession implements SqlSession, Nesting {
 	}
 
 	noteWork(): void {
+		this.hasWork = true;
 		this.savepoints?.noteWork();
 	}
 

@@ -15,6 +15,8 @@ export interface SavepointParticipant {
 
 /** The nested transactions of one run of a transaction, as a participant sees them. */
 export interface Nesting {
+	/** Whether the handler has issued a statement, or asked for a change. */
+	readonly hasWork: boolean;
 	/**
 	 * Call it whenever the handler asks for a change, so that no rollback of another branch undoes that unnoticed.
 	 *
@@ -57,7 +59,7 @@ interface Savepoint {
  * The savepoints of one run of a transaction. Only a rollback waits for the server. A rollback undoes everything since its
  * savepoint, so the transaction cannot commit if that includes the work of another branch.
  */
-export class Savepoints implements Nesting {
+export class Savepoints {
 	readonly #session: SqlSession;
 	readonly #participants: readonly SavepointParticipant[];
 	readonly #stack: Savepoint[] = [];

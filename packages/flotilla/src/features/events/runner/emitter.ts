@@ -103,7 +103,7 @@ export class Emitter implements TransactionPart {
 				this.broadcaster?.send(emission.broadcasts);
 				if (log.hasErased) unit.database.purge?.();
 				if (log.events.length > 0) this.#committed(log, wasPrepared);
-				else this.#changed();
+				else if (nesting.hasWork) this.#changed();
 				this.outcomes.committed(context, log.events);
 			},
 		};

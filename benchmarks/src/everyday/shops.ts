@@ -20,6 +20,7 @@ import { openScratch } from '../load/scratch.ts';
 import { callsRow, pooledShopRow, shopRows } from './rows.ts';
 
 const REPORT_LIMIT_MS = 60_000;
+const GOSSIP_MS = 6_000;
 
 interface Shop extends Contender {
 	/** Places the next order, which must be confirmed. */
@@ -94,6 +95,8 @@ async function openShop(
 	});
 	const shop = opened.adopt(await startShop(kind, database), (started) => started.stop());
 	const customers = await Customers.of(shop, 1);
+	// Moleculer loses the events for a node that its gossip has not yet announced.
+	if (subject !== OURS) await sleep(GOSSIP_MS);
 	let placed = 0;
 	return {
 		subject,

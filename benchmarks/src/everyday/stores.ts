@@ -53,10 +53,10 @@ export async function measureStores(session: Session): Promise<void> {
 	await measure(rows.busyGets, get('items'), { warmUp: 2_000, operations: 5_000, callers: 16 });
 	await measure(rows.twoStatements, details, { warmUp: 1_000, operations: 1_200 });
 	await measure(rows.shortList, list('items', 100), { warmUp: 400, operations: 500 });
-	await measure(rows.longList, list('items', 5_000), { warmUp: 8, operations: 30 });
+	await measure(rows.longList, list('items', 5_000), { warmUp: 30, operations: 150 });
 	await measure(rows.drizzleGet, get('drizzle'), { warmUp: 2_000, operations: 1_200 });
 	await measure(rows.drizzleShortList, list('drizzle', 100), { warmUp: 150, operations: 400 });
-	await measure(rows.drizzleLongList, list('drizzle', 5_000), { warmUp: 6, operations: 20 });
+	await measure(rows.drizzleLongList, list('drizzle', 5_000), { warmUp: 30, operations: 100 });
 	await measure(rows.shipments, shipments, { warmUp: 40, operations: 80 });
 	await measure(rows.articles, articles, { warmUp: 40, operations: 80 });
 	await measure(rows.post, sell(), { warmUp: 1_500, operations: 700 });
@@ -65,7 +65,7 @@ export async function measureStores(session: Session): Promise<void> {
 	await measure(rows.articlePost, publish, { warmUp: 400, operations: 500 });
 	await measure(rows.loop, insert('loop', 10_000), { warmUp: 1, operations: 2 });
 	await measure(rows.unnest, insert('unnest', 10_000), { warmUp: 2, operations: 8 });
-	await measure(rows.megabyte, upload, { warmUp: 8, operations: 30 });
+	await measure(rows.megabyte, upload, { warmUp: 30, operations: 120 });
 	await measure(rows.export, exportAll, { warmUp: 2, operations: 6 });
 	await measureClients(session, stores[0]?.port ?? 0);
 	await record(rows.idle, async () => {

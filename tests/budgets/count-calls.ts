@@ -54,6 +54,8 @@ async function countRound(request: () => Promise<unknown>): Promise<Counts> {
 
 const counts: Record<string, Counts> = {};
 for (const [name, request] of Object.entries(requests)) {
+	// A validator counts its first values, and then compiles its schema.
+	for (let sent = 0; sent < 400; sent++) await request();
 	const rounds: Counts[] = [];
 	for (let round = 0; round < 8; round++) rounds.push(await countRound(request));
 	// First uses and background work only add to a round, so the cheapest one shows the request itself.

@@ -5,24 +5,24 @@ import type { Counts, RequestName } from './count-calls.ts';
 
 /** About 5 % above the counts. `allCalls` has 15 %, because it changes with the releases of Node.js and Zod. */
 const budgets: Readonly<Record<RequestName, Counts & { readonly title: string }>> = {
-	get: { title: 'a GET of one row', ownCalls: 388, allCalls: 1_320, promises: 41, messages: 0 },
+	get: { title: 'a GET of one row', ownCalls: 370, allCalls: 1_320, promises: 41, messages: 0 },
 	command: {
 		title: 'a command with an event and a subscriber',
-		ownCalls: 1_245,
+		ownCalls: 1_225,
 		allCalls: 1_850,
 		promises: 122,
 		messages: 0,
 	},
 	remoteCall: {
 		title: 'a remote query',
-		ownCalls: 608,
+		ownCalls: 575,
 		allCalls: 1_340,
 		promises: 30,
 		messages: 2,
 	},
 	awaitedOutcome: {
 		title: 'a POST that awaits the outcome of a remote command',
-		ownCalls: 2_670,
+		ownCalls: 2_610,
 		allCalls: 5_900,
 		promises: 267,
 		messages: 4,

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { gatewaySubject } from './gateway/gateway-subject.ts';
+import { forkServer } from './load/server-child.ts';
 
 for (const method of ['GET', 'POST'] as const) {
 	test(`the server of a subject is another process, and keeps its word (${method})`, async () => {
@@ -22,6 +23,15 @@ for (const method of ['GET', 'POST'] as const) {
 		}
 	});
 }
+
+test('the server of the benchmark grpc starts with the lock of its contract', async () => {
+	const server = await forkServer(import.meta.resolve('./gateway/flotilla.ts'), 'grpc');
+	try {
+		assert.equal(await server.handlerRuns(), 0);
+	} finally {
+		server.stop();
+	}
+});
 
 test('a variant whose promise is not kept is found', async () => {
 	const server = import.meta.resolve('./gateway/node-http.ts');

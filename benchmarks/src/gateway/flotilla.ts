@@ -8,7 +8,7 @@ import type { MeasuredServer } from '../load/measured-server.ts';
 import { processDirectory } from '../load/scratch.ts';
 import { Basket, BasketInput, Quote, QuoteInput, Quotes } from './quotes.ts';
 
-const QuoteService = contract('quotes', {
+export const QuoteService = contract('quotes', {
 	version: 1,
 	queries: {
 		quote: { input: QuoteInput, output: Quote, http: 'GET /quotes/{sku}', auth: 'public' },
@@ -33,6 +33,8 @@ export async function serve(option: string): Promise<MeasuredServer> {
 	}));
 	const server = await serveApp({
 		app: app('gateway', [quoting]),
+		// gRPC needs the lock there, which `flotilla contract lock` writes for this module.
+		projectDir: join(import.meta.dirname, '../..'),
 		dataDir: processDirectory(),
 		logLevel: 'error',
 		port: 0,

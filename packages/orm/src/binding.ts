@@ -13,17 +13,15 @@ export type Binding<Client> = (t: Handle) => Client;
 
 /** Makes a binding that creates one client for each handle. */
 export function binding<Client>(create: (t: Handle) => Client): Binding<Client> {
-	const clients = new WeakMap<Handle, Client>();
+	// The handle keeps its client. A `WeakMap` would move both to the old generation, with their whole transaction.
+	const key = Symbol('client');
 	return (t) => {
 		// At each call, because the simulator finds the line of the app by the read of `dialect`.
 		if (t?.dialect === undefined || typeof t.query !== 'function') {
 			throw new TypeError('A client needs the handle of a transaction: tx((t) => db(t).…).');
 		}
-		const known = clients.get(t);
-		if (known !== undefined) return known;
-		const client = create(t);
-		clients.set(t, client);
-		return client;
+		if (!Object.hasOwn(t, key)) Object.defineProperty(t, key, { value: create(t) });
+		return Reflect.get(t, key) as Client;
 	};
 }
 

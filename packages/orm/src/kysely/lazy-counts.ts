@@ -14,17 +14,23 @@ import {
 	type RootOperationNode,
 	UpdateResult,
 } from 'kysely';
+import { type LazyMember, lazyMember } from '../lazy-member.ts';
 
 const claimedReturning = ReturningNode.create([]);
+
+export const withAffectedRows: LazyMember<'numAffectedRows'> = lazyMember('numAffectedRows');
 
 /** The result of each kind of write, and its property with the count. */
 const results = {
 	InsertQueryNode: {
 		empty: () => new InsertResult(undefined, 0n),
-		key: 'numInsertedOrUpdatedRows',
+		withCount: lazyMember('numInsertedOrUpdatedRows'),
 	},
-	UpdateQueryNode: { empty: () => new UpdateResult(0n, undefined), key: 'numUpdatedRows' },
-	DeleteQueryNode: { empty: () => new DeleteResult(0n), key: 'numDeletedRows' },
+	UpdateQueryNode: {
+		empty: () => new UpdateResult(0n, undefined),
+		withCount: lazyMember('numUpdatedRows'),
+	},
+	DeleteQueryNode: { empty: () => new DeleteResult(0n), withCount: lazyMember('numDeletedRows') },
 };
 
 type WriteNode = Extract<RootOperationNode, { readonly kind: keyof typeof results }>;
@@ -49,13 +55,8 @@ export function lazyResult<Row>(
 	count: () => bigint,
 ): QueryResult<Row> | undefined {
 	if (!isWrite(node) || node.returning !== claimedReturning) return undefined;
-	const { empty, key } = results[node.kind];
-	const result = {
-		rows: [Object.defineProperty(empty(), key, { get: count }) as Row],
-		get numAffectedRows() {
-			return count();
-		},
-	};
+	const { empty, withCount } = results[node.kind];
+	const result = withAffectedRows({ rows: [withCount(empty(), count) as Row] }, count);
 	lazyResults.add(result);
 	return result;
 }

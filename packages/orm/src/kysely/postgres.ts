@@ -8,7 +8,7 @@ import {
 import type { Connection } from '../connection.ts';
 import { PgPool } from '../pg/pool.ts';
 import { HandleDriver } from './driver.ts';
-import { LazyCountCompiler, lazyResult } from './lazy-counts.ts';
+import { LazyCountCompiler, lazyResult, withAffectedRows } from './lazy-counts.ts';
 
 const writes = new Set(['INSERT', 'UPDATE', 'DELETE', 'MERGE']);
 const writeNodes = new Set([
@@ -38,11 +38,5 @@ async function execute<Row>(
 	// Only plain SQL has to be read.
 	const isWrite =
 		query.kind === 'RawNode' ? writes.has(result.command) : writeNodes.has(query.kind);
-	if (!isWrite) return { rows: result.rows };
-	return {
-		rows: result.rows,
-		get numAffectedRows() {
-			return count();
-		},
-	};
+	return isWrite ? withAffectedRows({ rows: result.rows }, count) : { rows: result.rows };
 }

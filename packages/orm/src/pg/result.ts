@@ -1,6 +1,7 @@
 import type { QueryResult } from 'flotilla';
 import { describe } from 'flotilla/internal';
 import pg from 'pg';
+import { lazyMember } from '../lazy-member.ts';
 import { parseRows, rowsByName } from '../rows.ts';
 
 /** A statement, as `pg` takes it. */
@@ -23,6 +24,9 @@ export interface PgResult<Row = Record<string, unknown>> {
 	readonly fields: { name: string; dataTypeID: number; format: 'text' }[];
 }
 
+const withCommand = lazyMember('command');
+const withRowCount = lazyMember('rowCount');
+
 export function pgResult<Row>(config: PgQueryConfig, result: QueryResult): PgResult<Row> {
 	const { columns } = result;
 	const { types = pg.types, rowMode, text } = config;
@@ -37,16 +41,8 @@ export function pgResult<Row>(config: PgQueryConfig, result: QueryResult): PgRes
 		rowMode === 'array'
 			? parseRows(result.rows, parsers)
 			: rowsByName(columns, result.rows, parsers);
-	return {
-		get command() {
-			return commandOf(text, result);
-		},
-		get rowCount() {
-			return columns.length > 0 ? count : result.changes;
-		},
-		rows: rows as Row[],
-		fields,
-	};
+	const named = withCommand({ rows: rows as Row[], fields }, () => commandOf(text, result));
+	return withRowCount(named, () => (columns.length > 0 ? count : result.changes));
 }
 
 function commandOf(text: string, { columns }: QueryResult): string {

@@ -17,6 +17,11 @@ export interface Counts {
 	readonly messages: number;
 }
 
+/** The calls that a request makes in each feature. */
+export type FeatureCalls = Readonly<Record<string, number>>;
+
+export type Counted = Counts & { readonly features: FeatureCalls };
+
 export type RequestName = keyof typeof requests;
 
 const session = new Session();
@@ -31,7 +36,7 @@ const { requests } = shop;
 
 const requestsPerRound = 5;
 
-async function countRound(request: () => Promise<unknown>): Promise<Counts> {
+async function countRound(request: () => Promise<unknown>): Promise<Counted> {
 	await session.post('Profiler.takePreciseCoverage');
 	let promises = 0;
 	const stop = promiseHooks.onInit(() => void promises++);
@@ -44,7 +49,17 @@ async function countRound(request: () => Promise<unknown>): Promise<Counts> {
 			.flatMap(({ functions }) => functions)
 			.filter(({ functionName }) => name === undefined || functionName === name)
 			.reduce((sum, { ranges }) => sum + (ranges[0]?.count ?? 0), 0) / requestsPerRound;
+	const features: Record<string, number> = {};
+	for (const { url, functions } of result) {
+		const feature = /\/src\/features\/([^/]+)\//.exec(url)?.[1];
+		for (const { ranges } of functions) {
+			// Background work does not run for each request.
+			const each = Math.floor((ranges[0]?.count ?? 0) / requestsPerRound);
+			if (feature !== undefined && each > 0) features[feature] = (features[feature] ?? 0) + each;
+		}
+	}
 	return {
+		features,
 		ownCalls: calls(/\/packages\/(?!.*\/node_modules\/)/),
 		allCalls: calls(/^(?!node:internal\/promise_hooks)/),
 		promises: promises / requestsPerRound,
@@ -52,11 +67,11 @@ async function countRound(request: () => Promise<unknown>): Promise<Counts> {
 	};
 }
 
-const counts: Record<string, Counts> = {};
+const counts: Record<string, Counted> = {};
 for (const [name, request] of Object.entries(requests)) {
 	// A validator counts its first values, and then compiles its schema.
 	for (let sent = 0; sent < 400; sent++) await request();
-	const rounds: Counts[] = [];
+	const rounds: Counted[] = [];
 	for (let round = 0; round < 8; round++) rounds.push(await countRound(request));
 	// First uses and background work only add to a round, so the cheapest one shows the request itself.
 	counts[name] = rounds.reduce((least, one) => (one.allCalls < least.allCalls ? one : least));

@@ -53,12 +53,7 @@ export function missingTransactionMembers({
 			},
 		]);
 	if (missing.length === 0) return undefined;
-	const run: TransactionRun = {
-		members: Object.fromEntries(missing),
-		isFallback: true,
-		write() {},
-		committed() {},
-	};
+	const run: TransactionRun = { members: Object.fromEntries(missing), isFallback: true };
 	return { begin: () => run };
 }
 
@@ -83,7 +78,6 @@ export function transactionMembers(
 					const { length } = callbacks;
 					return () => void callbacks.splice(length);
 				},
-				write() {},
 				committed() {
 					// The transaction has committed, so a failing callback must not fail it.
 					for (const callback of callbacks) Promise.try(callback).catch(report);

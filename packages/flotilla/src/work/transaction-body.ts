@@ -84,7 +84,7 @@ export class TransactionBody {
 		const result = await runInContext(transactionContext(context), work, t, undefined);
 		end();
 		for (const part of parts) {
-			const writing = part.write(session);
+			const writing = part.write?.(session);
 			if (writing !== undefined) await writing;
 		}
 		if (typeof once?.record === 'function') {

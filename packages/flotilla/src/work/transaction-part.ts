@@ -14,7 +14,7 @@ export interface TransactionPart {
 	 */
 	begin(context: Context, session: SqlSession, t: Writer, nesting: Nesting): TransactionRun;
 	/** The members that it adds to the handle `t` of a snapshot. */
-	read?(context: Context, session: SqlSession): object | undefined;
+	readonly read?: ((context: Context, session: SqlSession) => object) | undefined;
 }
 
 /** The part of a feature in one run of a transaction. */
@@ -27,7 +27,7 @@ export interface TransactionRun extends SavepointParticipant {
 	 * Issues the statements that write the collected data. The transaction then accepts no more data. If one
 	 * of them fails, the transaction fails, so only statements that depend on a response wait for it.
 	 */
-	write(session: SqlSession): void | Promise<void>;
+	write?(session: SqlSession): void | Promise<void>;
 	/** Called after the transaction has recorded the result of its command. */
 	recorded?(key: RecordKey): Promise<void> | undefined;
 	/**
@@ -36,7 +36,7 @@ export interface TransactionRun extends SavepointParticipant {
 	 * @param wasPrepared Whether it was prepared before: SQLite has then run the statements again, and their
 	 *   results may have changed. It may even have been aborted by another process, so only wake those who read the database.
 	 */
-	committed(wasPrepared: boolean): void;
+	committed?(wasPrepared: boolean): void;
 }
 
 /** @throws {FlotillaError} `FLOTILLA_SERVICE_INVALID`: a part adds a member that `t` or another part has. */

@@ -30,9 +30,12 @@ export interface UnitHook {
 /** The hooks of one service. They run in the order in which they were added, and none replaces another. */
 export class UnitHooks {
 	readonly #hooks: UnitHook[] = [];
+	/** Those that wrap snapshots, so that a read does not pay for the others. */
+	readonly #wrappers: UnitHook[] = [];
 
 	add(hook: UnitHook): void {
 		this.#hooks.push(hook);
+		if (hook.snapshot !== undefined) this.#wrappers.push(hook);
 	}
 
 	prepared(branch: Branch, committed: () => void): void {
@@ -49,7 +52,7 @@ export class UnitHooks {
 
 	/** The first hook is the outermost. */
 	snapshot<T>(work: (session: SqlSession) => Promise<T>, request: SnapshotRequest): Promise<T> {
-		return this.#hooks.reduceRight(wrapped, request).take(work);
+		return this.#wrappers.reduceRight(wrapped, request).take(work);
 	}
 
 	/** A holder lives until some hook knows that it has ended. */
@@ -61,7 +64,6 @@ export class UnitHooks {
 }
 
 function wrapped(inner: SnapshotRequest, hook: UnitHook): SnapshotRequest {
-	if (hook.snapshot === undefined) return inner;
 	const take: SnapshotRequest['take'] = (work) => hook.snapshot?.(work, inner) ?? inner.take(work);
 	return { ...inner, take };
 }

@@ -120,7 +120,7 @@ export class UnitOfWork {
 			// This wakes dispatchers, which work for all callers.
 			const committed = (wasPrepared: boolean): void =>
 				host.clock.detach(() => {
-					for (const part of parts) part.committed(wasPrepared);
+					for (const part of parts) part.committed?.(wasPrepared);
 				});
 			try {
 				if (branch === undefined) {

@@ -134,7 +134,7 @@ function partOf(
 			const committed = (): void => {
 				if (isUsed) sealer.wake();
 			};
-			return { members: { [repositoriesMember]: { get } }, write: () => {}, committed };
+			return { members: { [repositoriesMember]: { get } }, committed };
 		},
 	};
 }

@@ -42,7 +42,7 @@ export class Fences implements TransactionPart {
 			return () => checks;
 		};
 		// A failed fence fails the transaction, even if the handler catches its error or forgets to await it.
-		return { members: { fence }, savepoint, write: () => checks, committed: () => {} };
+		return { members: { fence }, savepoint, write: () => checks };
 	}
 
 	async #check(context: Context, session: SqlSession, held: HeldLock): Promise<void> {

@@ -43,6 +43,7 @@ export class Emitter implements TransactionPart {
 	readonly outcomes: AwaitedOutcomes;
 	readonly streams: OpenStreams;
 	readonly epochs: LogEpochs;
+	readonly read: TransactionPart['read'];
 	/** Must be set before the first transaction. */
 	dispatcher: LogDispatcher | undefined;
 	/** Set with `dispatcher` if the contract has events for every instance. */
@@ -66,6 +67,7 @@ export class Emitter implements TransactionPart {
 		this.#announceChange = new Throttle(clock, databaseLimits.pollIntervalMs / 2, () =>
 			database.notify(changedMessage),
 		);
+		if (parts.hasAggregates) this.read = (context, session) => this.#read(context, session);
 		parts.unit.hooks.add({ changed: () => this.#changed() });
 		parts.unit.join(this);
 		parts.unit.database.onNotify((message) => this.#notified(message));
@@ -109,8 +111,7 @@ export class Emitter implements TransactionPart {
 		};
 	}
 
-	read(context: Context, session: SqlSession): object | undefined {
-		if (!this.#parts.hasAggregates) return undefined;
+	#read(context: Context, session: SqlSession): object {
 		const { crypto } = this.#parts.host;
 		const log: LogHandle = {
 			access: { session, context, crypto, mentions: this.#mentions, persons: this.#persons },

@@ -50,11 +50,10 @@ export class Enqueuer implements TransactionPart {
 
 	begin(context: Context, session: SqlSession, _t: unknown, nesting: Nesting): TransactionRun {
 		const { service, count, host, limits, timings } = this.#parts;
-		const changes = new JobChanges(
-			session,
-			this.#parts,
-			context instanceof CallContext && context.branch !== undefined,
-		);
+		const isPrepared = context instanceof CallContext && context.branch !== undefined;
+		// Most transactions have no job.
+		let changes: JobChanges | undefined;
+		const opened = (): JobChanges => (changes ??= new JobChanges(session, this.#parts, isPrepared));
 		const batch = new JobBatch({
 			sender: service.contract.name,
 			commands: this.#commands,
@@ -64,15 +63,18 @@ export class Enqueuer implements TransactionPart {
 			clock: host.clock,
 			random: host.random,
 			isFull: () => count.isFull,
-			cancel: (jobKey) => changes.cancel(jobKey),
+			cancel: (jobKey) => opened().cancel(jobKey),
 			timings,
 			limits,
 		});
 		return {
 			members: { enqueue: batch.enqueue, cancelJob: batch.cancelJob },
-			savepoint: () => changes.savepoint(batch),
-			write: () => changes.write(batch.close()),
-			committed: () => changes.committed(),
+			savepoint: () => opened().savepoint(batch),
+			write: () => {
+				const jobs = batch.close();
+				return (jobs.length > 0 ? opened() : changes)?.write(jobs);
+			},
+			committed: () => changes?.committed(),
 		};
 	}
 }

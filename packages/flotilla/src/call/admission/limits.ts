@@ -8,6 +8,8 @@ export const admissionLimits = {
 	directStarts: 64,
 	/** The longest time between two turns of work in which a saturated process only accepts connections and reads. */
 	acceptFirstMs: 100,
+	/** How long it waits before that for handlers that continue after responses from the network. */
+	unheldWorkMs: 250,
 	/** How many times as long as `admissionDelayMs` a burst may last, and its requests may wait. */
 	burstFactor: 3,
 	/** Requests ahead of one that still counts as a burst under overload. */

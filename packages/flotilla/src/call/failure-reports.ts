@@ -35,6 +35,8 @@ export function bugIn(error: DeclaredError | FlotillaError, isRemote: boolean): 
 	if (isDeclaredError(error)) return undefined;
 	const { code, cause } = error;
 	if (errorTable[code]?.status !== 500 || isRecordedError(code)) return undefined;
+	// The saga has reported the error of its step.
+	if (code === 'FLOTILLA_SAGA_FAILED') return undefined;
 	// Another process has reported its own failure. Only the caller sees that a response does not fit its contract.
 	const root = withCauses(error).at(-1);
 	const isReceived = isRemote && isFlotillaError(root) && errorTable[root.code]?.status === 500;

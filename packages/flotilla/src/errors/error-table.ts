@@ -285,6 +285,13 @@ export const errorTable = {
 		remedy:
 			'Fix the cause given in the message, then resend the command with a new idempotency key.',
 	},
+	FLOTILLA_SAGA_FAILED: {
+		when: 'The saga of a command has failed, and waits for an operator. Its completed steps remain.',
+		effect: 'unknown',
+		status: 500,
+		remedy:
+			'Fix the cause given in the message, and retry or cancel the saga with `flotilla sagas`. The same idempotency key then gets its result.',
+	},
 	FLOTILLA_SAGA_TERMINATED: {
 		when: 'An operator has terminated the saga of a command. Its completed steps were not compensated.',
 		effect: 'unknown',

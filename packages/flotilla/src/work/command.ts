@@ -262,7 +262,7 @@ export class CommandRunner {
 			return responseOf(call, { ...recorded, outcome: succeeded }, replay);
 		}
 		const source = call.command?.state === 'delegated' ? 'delegate' : 'record';
-		const final = await this.deferredResults.wait(run.key, call);
+		const final = await this.deferredResults.wait(run.key, call, source === 'record');
 		checkSameInput(call, final, command);
 		return responseOf(call, final, { command, versions, source });
 	}

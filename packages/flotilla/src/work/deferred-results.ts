@@ -1,4 +1,5 @@
 import type { CallContext } from '../call/call-context.ts';
+import { isOfStoredWork } from '../context/identity.ts';
 import { databaseLimits } from '../database/limits.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import type { Clock } from '../host/clock.ts';
@@ -15,6 +16,8 @@ type Wake = IdempotencyRecord | 'recheck' | 'leave';
 
 /** Lets commands wait for their deferred results, in this process or in another one. */
 export class DeferredResults {
+	/** Finds the error for a command whose work cannot end without an operator. The feature that runs such work sets it. */
+	findFailure: ((call: CallContext) => Promise<FlotillaError | undefined>) | undefined;
 	readonly #clock: Clock;
 	readonly #everyMs: number;
 	readonly #find: (key: RecordKey) => Promise<IdempotencyRecord | undefined>;
@@ -47,10 +50,18 @@ export class DeferredResults {
 		for (const wakes of this.#waiting.values()) for (const wake of wakes) wake('leave');
 	}
 
-	/** Waits for the final record of a command, or until its caller leaves. */
-	async wait(key: RecordKey, call: CallContext): Promise<IdempotencyRecord> {
-		for (;;) {
+	/**
+	 * Waits for the final record of a command, or until its caller leaves or its work has failed.
+	 *
+	 * @param isRetry Whether an earlier call has delegated the command, so that its work may have failed already.
+	 */
+	async wait(key: RecordKey, call: CallContext, isRetry: boolean): Promise<IdempotencyRecord> {
+		// Stored work outlasts the repair, and would only use up its attempts.
+		const findFailure = isOfStoredWork(call.origin) ? undefined : this.findFailure;
+		for (let mayHaveFailed = isRetry; ; mayHaveFailed = true) {
 			using waiting = this.watch(key, call);
+			const failure = mayHaveFailed && findFailure ? await findFailure(call) : undefined;
+			if (failure !== undefined) throw failure;
 			const why = await waiting.changed;
 			if (typeof why === 'object') return why;
 			const { reason } = call.cancellation;

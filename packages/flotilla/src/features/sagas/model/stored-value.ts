@@ -1,5 +1,6 @@
 import { DeclaredError, isDeclaredError } from '../../../contract/declared-error.ts';
 import { textProblem } from '../../../contract/json-value.ts';
+import { FlotillaError } from '../../../errors/flotilla-error.ts';
 import type { Limits } from '../../../limits.ts';
 
 /**
@@ -11,9 +12,11 @@ import type { Limits } from '../../../limits.ts';
 export function storedValue(value: unknown, limits: Limits): string {
 	const text = JSON.stringify(value, losslessReplacer) ?? '';
 	if (text.length <= limits.sagaValueLength) return text;
-	throw new TypeError(
-		`it has ${text.length} characters as JSON, more than ${limits.sagaValueLength} (limit 'sagaValueLength')`,
-	);
+	const problem = `it has ${text.length} characters as JSON, more than ${limits.sagaValueLength} (limit 'sagaValueLength')`;
+	// Each retry would make the same value, while the caller of the saga waits.
+	const details = { mustNotRepeat: true };
+	const cause = new FlotillaError('FLOTILLA_OUTPUT_INVALID', 'A value is too long.', { details });
+	throw new TypeError(problem, { cause });
 }
 
 export function readValue(text: string): unknown {

@@ -34,6 +34,8 @@ export interface SagaRecorderParts {
 	readonly telemetry: Telemetry;
 	/** Called when a saga has ended. */
 	readonly onEnded: (saga: OwnedSaga, caller: CallerRecord | undefined) => void;
+	/** Called when a saga has begun to wait for an operator. */
+	readonly onFailed: (saga: OwnedSaga) => void;
 	readonly limits: Limits;
 	readonly cipher: ResultCipher;
 	readonly commands: ResponseParts['commands'];
@@ -216,6 +218,7 @@ export class SagaRecorder {
 			// The database rejects an entry. Without a record, the saga would run again at once, and forever.
 			await this.#enter(saga, new Journal(), next);
 		}
+		if (hasFailed) this.#parts.onFailed(saga);
 	}
 
 	#write(session: SqlSession, saga: OwnedSaga, changes: Changes, next?: NextState): Promise<void> {

@@ -23,7 +23,7 @@ import { CodeVersions } from '../store/code-versions.ts';
 import { sagaIds } from '../store/earlier-ids.ts';
 import { findLiving } from '../store/idle-sagas.ts';
 import { terminateSagas } from '../store/interventions.ts';
-import type { CallerRecord } from '../store/respond.ts';
+import { type CallerRecord, callerKeyOf } from '../store/respond.ts';
 import { readStatus } from '../store/status.ts';
 import { awaitResult, endKey, sagaNotFound } from './await-result.ts';
 import { SagaCount } from './count.ts';
@@ -102,7 +102,13 @@ export class ServiceSagas {
 		});
 		const released = (): void => this.resumer.wake();
 		const count = new SagaCount(common);
-		const recorder = new SagaRecorder({ ...common, onEnded: (...ended) => this.#ended(...ended) });
+		const recorder = new SagaRecorder({
+			...common,
+			onEnded: (...ended) => this.#ended(...ended),
+			onFailed: (saga) => {
+				if (saga.caller) this.#results.recorded(callerKeyOf(saga, saga.caller, host.crypto));
+			},
+		});
 		const runner = new SagaRunner({
 			...common,
 			commands: behindMiddleware(commands, attempts, withMiddleware),
@@ -119,6 +125,7 @@ export class ServiceSagas {
 		this.#database = database;
 		this.#ids = ids;
 		this.#results = callers.deferredResults;
+		this.#results.findFailure = (call) => starter.findFailure(call);
 		this.resumer = new SagaResumer({ ...owned, starter, version: service.contract.version });
 		this.#handleParts = handlePartsOf(service, limits);
 		this.#starter = starter;

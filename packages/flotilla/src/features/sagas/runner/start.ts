@@ -10,7 +10,7 @@ import type { Operation } from '../../../contract/compile-operations.ts';
 import { checkNow } from '../../../contract/schema.ts';
 import { schemaVersionOf } from '../../../contract/upcast.ts';
 import { isFixedPoint } from '../../../contract/wire-form.ts';
-import type { TenantIds } from '../../../database/migrations/tenant-ids.ts';
+import type { ResolvedId, TenantIds } from '../../../database/migrations/tenant-ids.ts';
 import { runTag } from '../../../database/session/reading.ts';
 import { separateReads } from '../../../database/session/single-statement.ts';
 import { FlotillaError } from '../../../errors/flotilla-error.ts';
@@ -26,6 +26,7 @@ import type { BegunSaga, OwnedSaga } from '../model/stored-saga.ts';
 import { claimEarlierId, contestedSignals, failContested } from '../store/earlier-ids.ts';
 import { checkSameCommand, insertSaga } from '../store/insert.ts';
 import { deleteEndedSaga } from '../store/rows.ts';
+import { readFailure } from '../store/status.ts';
 import type { SagaCount } from './count.ts';
 import type { SagaRecorder } from './record.ts';
 import type { SagaRunner } from './run.ts';
@@ -90,8 +91,8 @@ export class SagaStarter {
 
 	/** Makes a call of a command a saga. Always rejects, because the handler must end: the saga provides the result. */
 	async beginCall(call: CallContext): Promise<never> {
-		const { workers, recorder, limits, host, ids, database } = this.#parts;
-		const { operation, idempotencyKey, depth, commandId } = call;
+		const { workers, recorder, limits, host } = this.#parts;
+		const { operation, idempotencyKey, depth } = call;
 		checkMayStartSaga(call);
 		this.checkRoom(`${operation.address} did not begin`);
 		const input = JSON.stringify(call.sent.input) ?? '';
@@ -100,10 +101,8 @@ export class SagaStarter {
 			const details = { operation: operation.address };
 			throw new FlotillaError('FLOTILLA_INPUT_INVALID', message, { details });
 		}
-		const whose = { tenant: call.principal?.tenant, isStated: true };
-		const found = await ids.resolve(separateReads(database), whose, commandId);
-		// The id of a command derives from its caller, so no other tenant has it.
-		const id = found.isContested ? commandId : found.id;
+		const found = await this.#idOf(call);
+		const { id } = found;
 		await workers.enter();
 		const { inputDigest, ...forms } = this.#parts.callers.formsOf(call);
 		const stored = this.#asSent(call, inputDigest) ?? {
@@ -129,6 +128,24 @@ export class SagaStarter {
 		}
 		if (isNew) this.#parts.runner.run({ saga, entries: [] });
 		throw new FlotillaError('FLOTILLA_CANCELLED', 'The saga provides the result of the command.');
+	}
+
+	/** The error for a call whose saga waits for an operator; `undefined` if it does not. */
+	async findFailure(call: CallContext): Promise<FlotillaError | undefined> {
+		const { id } = await this.#idOf(call);
+		const reason = await readFailure(separateReads(this.#parts.database), id);
+		if (reason === undefined) return undefined;
+		const { address } = call.operation;
+		const message = `The saga ${call.commandId} of ${address} has failed, and waits for an operator: ${reason}`;
+		return new FlotillaError('FLOTILLA_SAGA_FAILED', message, { details: { operation: address } });
+	}
+
+	async #idOf({ principal, commandId }: CallContext): Promise<ResolvedId> {
+		const { ids, database } = this.#parts;
+		const whose = { tenant: principal?.tenant, isStated: true };
+		const found = await ids.resolve(separateReads(database), whose, commandId);
+		// The id of a command derives from its caller, so no other tenant has it.
+		return found.isContested ? { ...found, id: commandId } : found;
 	}
 
 	/**

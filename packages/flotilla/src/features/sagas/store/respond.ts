@@ -48,18 +48,9 @@ export async function respond(
 	{ now, crypto, cipher, expiresAtMs, commands }: ResponseParts,
 ): Promise<CallerRecord | undefined> {
 	await signalParent(session, saga, cipher.encrypt(JSON.stringify(response)), now);
-	const { idempotencyKey, operation, caller } = saga;
+	const { operation, caller } = saga;
 	if (caller === undefined) return undefined;
-	const { principal } = readOrigin(saga.context);
-	const identity = identityOfWork(operation, principal, caller.origin);
-	const call = {
-		identity,
-		principal,
-		idempotencyKey,
-		takesGuests: false,
-		priority: 'normal',
-	} as const;
-	const key = commandKey(call, undefined, crypto);
+	const key = callerKeyOf(saga, caller, crypto);
 	// A job has succeeded however its saga ends. When it is called again, it must not fail.
 	const isHidden = !traitsOf(caller.origin).awaitsResult && response.outcome !== succeeded;
 	const versions = commands.get(lastingAddress(operation))?.versions;
@@ -71,6 +62,24 @@ export async function respond(
 	);
 	replaceRecord(session, key, encryptedRecord(record, cipher), expiresAtMs);
 	return { key, record };
+}
+
+/** The key of the idempotency record of the command that has called a saga. */
+export function callerKeyOf(
+	{ idempotencyKey, operation, context }: BegunSaga,
+	{ origin }: NonNullable<BegunSaga['caller']>,
+	crypto: Cryptography,
+): RecordKey {
+	const { principal } = readOrigin(context);
+	const identity = identityOfWork(operation, principal, origin);
+	const call = {
+		identity,
+		principal,
+		idempotencyKey,
+		takesGuests: false,
+		priority: 'normal',
+	} as const;
+	return commandKey(call, undefined, crypto);
 }
 
 /** The command that has called a saga, as the version that ends the saga sees it. */

@@ -49,6 +49,15 @@ export async function readEnd(
 	return { hasEnded: row.state === 'ended', response, version: Number(row.version) };
 }
 
+/** The error of a saga that waits for an operator, without its stack; `undefined` for any other saga. */
+export async function readFailure(session: SqlSession, id: string): Promise<string | undefined> {
+	const { rows } = await session.query(
+		sql`select state, error from flotilla_sagas where id = ${id}`,
+	);
+	const [row] = rows;
+	return row?.state === 'failed' ? String(row.error).split('\n', 1)[0] : undefined;
+}
+
 export interface Counted {
 	/** `running`, `compensating`, `retrying`, `failed` or `expected`. */
 	readonly state: string;

@@ -2,4 +2,6 @@
 export const validationLimits = {
 	/** Values, counting each field and item, that a schema of zod validates before a server compiles it. */
 	valuesBeforeCompiling: 2_000,
+	/** Values from which on a schema of zod reports only its first missing or mistyped field, not all of them. */
+	valuesWithAllIssues: 20_000,
 } as const;

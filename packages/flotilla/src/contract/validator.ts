@@ -27,7 +27,7 @@ export function validatorOf(schema: StandardSchemaV1): Validate {
 }
 
 /** Counts down by one for a value and for each value in it. Stops at 0. */
-function leftAfter(value: unknown, before: number): number {
+export function leftAfter(value: unknown, before: number): number {
 	let left = before - 1;
 	if (typeof value !== 'object' || value === null || ArrayBuffer.isView(value)) return left;
 	for (const inner of Array.isArray(value) ? value : Object.values(value)) {

@@ -1,16 +1,42 @@
 import * as zod from 'zod/v4/core';
+import { validationLimits } from '../contract/limits.ts';
 import type { Schema } from '../contract/schema.ts';
-import type { Validate } from '../contract/validator.ts';
+import { leftAfter, type Validate } from '../contract/validator.ts';
 import { innerSchemasOf, type ZodSchema } from '../contract/zod-schema.ts';
+
+/** The validator of a schema that has seen many values; `undefined` if that is its own. */
+export function busyValidatorOf(schema: Schema): Validate | undefined {
+	const validate = withBoundedIssues(schema);
+	return validate && (compileZod(schema, validate) ?? validate);
+}
+
+/** Each missing field is an issue of some hundred bytes, so those of a long list of empty objects would exhaust the memory. */
+function withBoundedIssues(schema: Schema): Validate | undefined {
+	const { validate } = schema['~standard'];
+	if (!hasOriginalValidator(schema) || !isOfOurVersion(schema as zod.$ZodType)) return undefined;
+	const parsed = ({ data, error }: zod.util.SafeParseResult<unknown>) =>
+		error === undefined ? { value: data } : { issues: error.issues };
+	const early = { abortEarly: true } as zod.ParseContext<zod.$ZodIssue>;
+	return (value) => {
+		if (leftAfter(value, validationLimits.valuesWithAllIssues) > 0) return validate(value);
+		try {
+			return parsed(zod.safeParse(schema as zod.$ZodType, value, early));
+		} catch {
+			// Like the schema's own validator, which learns in this way that it is asynchronous.
+			return zod.safeParseAsync(schema as zod.$ZodType, value, early).then(parsed);
+		}
+	};
+}
 
 /**
  * Compiles a schema with zod's own compiler. The compiled parser only accepts: the schema itself gets each value that it
  * does not accept, and so reports all issues. Returns `undefined` if anybody could notice that second run, or a difference.
  */
-export function compileZod(schema: Schema): Validate | undefined {
-	const { validate } = schema['~standard'];
-	if (zod.config().jitless || originalOf(schema)?.['~standard'].validate !== validate)
-		return undefined;
+export function compileZod(
+	schema: Schema,
+	validate: Validate = schema['~standard'].validate,
+): Validate | undefined {
+	if (zod.config().jitless || !hasOriginalValidator(schema)) return undefined;
 	const parts = new Set<unknown>([schema]);
 	for (const part of parts) {
 		if (!isOfOurVersion(part as zod.$ZodType) || !isPure(part as zod.$ZodType)) return undefined;
@@ -26,6 +52,10 @@ export function compileZod(schema: Schema): Validate | undefined {
 		// It is recursive, or the process generates no code.
 		return undefined;
 	}
+}
+
+function hasOriginalValidator(schema: Schema): boolean {
+	return originalOf(schema)?.['~standard'].validate === schema['~standard'].validate;
 }
 
 /** The schema of zod behind a wrapper, which may have a validator of its own. */

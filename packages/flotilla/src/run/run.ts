@@ -61,7 +61,7 @@ async function start(
 	const { networking, migrating, admitting, external } = modules;
 	// Code takes no time in a simulation.
 	if (host.clock.idleMs !== undefined && usesZod(app))
-		setSchemaCompiler((await import('../node/zod-compiler.ts')).compileZod);
+		setSchemaCompiler((await import('../node/zod-compiler.ts')).busyValidatorOf);
 	const secrets = secretFiles ?? options;
 	const { policies = {}, middleware } = options;
 	const [group, engine] = isDatabaseGroup(options.databases)

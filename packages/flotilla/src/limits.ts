@@ -129,7 +129,7 @@ export const limitTable = {
 	},
 	rowsPerQuery: {
 		min: 10,
-		default: 10_000,
+		default: 100_000,
 		max: 10_000_000,
 		unit: 'count',
 		description: 'Rows that one `t.all` returns; more fail with `FLOTILLA_ROW_COUNT`.',
@@ -206,8 +206,8 @@ export const limitTable = {
 	},
 	eventsPerTransaction: {
 		min: 128,
-		default: 1_000,
-		max: 100_000,
+		default: 100_000,
+		max: 1_000_000,
 		unit: 'count',
 		description: 'Events that one transaction emits.',
 	},
@@ -253,17 +253,25 @@ export const limitTable = {
 	},
 	jobInputLength: {
 		min: 1_024,
-		default: 1_048_576,
-		max: 4_194_304,
+		default: 5_500_000,
+		max: 5_500_000,
 		unit: 'characters',
 		description: 'Size of the input of a new job, as JSON.',
 	},
 	jobsPerTransaction: {
 		min: 1,
-		default: 1_000,
-		max: 100_000,
+		default: 200_000,
+		max: 1_000_000,
 		unit: 'count',
 		description: 'Jobs that one transaction enqueues.',
+	},
+	jobTimeoutMs: {
+		min: 100,
+		default: 900_000,
+		max: 86_400_000,
+		unit: 'ms',
+		description:
+			'Time after the start or the last heartbeat of a job at which it is aborted and retried, at least `callTimeoutMs`. `timeoutMs` of its command overrides it. The process of that command applies it.',
 	},
 	jobConcurrency: {
 		min: 1,
@@ -319,8 +327,8 @@ export const limitTable = {
 	},
 	sagaInputLength: {
 		min: 1_024,
-		default: 1_048_576,
-		max: 4_194_304,
+		default: 5_500_000,
+		max: 5_500_000,
 		unit: 'characters',
 		description: 'Size of the input of a new saga, as JSON.',
 	},

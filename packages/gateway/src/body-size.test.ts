@@ -7,9 +7,13 @@ import { resolveGatewayLimits } from './limits.ts';
 
 const limits = resolveGatewayLimits();
 
-function largest(input: z.ZodType) {
-	const Tested = contract('tested', { version: 1, queries: { ask: { input } } });
-	return largestBody(Tested.operations.get('ask')?.input?.json, limits);
+function largest(input: z.ZodType | undefined) {
+	const Tested = contract('tested', { version: 1, queries: { ask: input ? { input } : {} } });
+	const { bytes, entries, depth } = largestBody(
+		Tested.operations.get('ask')?.input?.json,
+		limits,
+	).known;
+	return { bytes: bytes.max, entries: entries.max, depth: depth.max };
 }
 
 test('an operation accepts what its schema can need, and little more', () => {
@@ -20,7 +24,7 @@ test('an operation accepts what its schema can need, and little more', () => {
 	const escaped = body.replaceAll('😀', '\\ud83d\\ude00');
 	assert.ok(bytes > escaped.length && bytes < 4 * escaped.length, `${bytes}`);
 	assert.deepEqual([entries, depth], [1 + 20 * 3 + 100, 3 + 4]);
-	const none = largestBody(undefined, limits);
+	const none = largest(undefined);
 	assert.deepEqual(none, { bytes: 4_096, entries: 100, depth: 4 });
 });
 
@@ -55,4 +59,25 @@ test('the largest branch counts, and all parts of an intersection', () => {
 	assert.equal(largest(z.intersection(A, C)).entries, 2 + 1 + 100);
 	assert.equal(largest(z.object({ a: z.nullable(A) })).entries, 1 + 2 + 100);
 	assert.equal(largest(z.object({ pair: z.tuple([z.int(), A]) })).entries, 1 + 2 + 2 + 100);
+});
+
+test('a limit that is set applies to guests too, unless theirs is set', () => {
+	for (const [limit, guestLimit, measure] of [
+		['bodyBytes', 'guestBodyBytes', 'bytes'],
+		['jsonEntries', 'guestJsonEntries', 'entries'],
+	] as const) {
+		const boundsWith = (given: object) => {
+			const { guest, known } = largestBody({}, resolveGatewayLimits(given));
+			return [guest[measure].max, known[measure].max];
+		};
+		assert.deepEqual(boundsWith({}), [limits[guestLimit], limits[limit]]);
+		for (const value of [2_000, 2_000_000, 9_000_000]) {
+			assert.deepEqual(boundsWith({ [limit]: value }), [value, value]);
+			assert.deepEqual(boundsWith({ [guestLimit]: value }), [
+				value,
+				Math.max(value, limits[limit]),
+			]);
+			assert.deepEqual(boundsWith({ [limit]: value, [guestLimit]: 1_024 }), [1_024, value]);
+		}
+	}
 });

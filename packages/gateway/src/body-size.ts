@@ -1,8 +1,10 @@
+import type { Bound } from '@flotilla/http';
 import { type JsonSchema, resolveReference } from 'flotilla/internal';
 import type { GatewayLimits } from './limits.ts';
+import type { AnyContext } from './request-context.ts';
 
 /** The size of a JSON body. */
-export interface BodySize {
+interface BodySize {
 	readonly bytes: number;
 	/** The fields of all objects and the items of all arrays. */
 	readonly entries: number;
@@ -13,17 +15,63 @@ export interface BodySize {
 /** Allowances for invalid input, so that small mistakes get a list of issues instead of a size error. */
 const spare: BodySize = { bytes: 4_096, entries: 100, depth: 4 };
 
+/** The largest body that is accepted, and what sets each of its bounds. */
+export type BodyBounds = { readonly [Measure in keyof BodySize]: Bound };
+
+/** Something that differs between requests without credentials and those with them. */
+export interface BySender<T> {
+	readonly guest: T;
+	readonly known: T;
+}
+
+/** The part for the sender of a request. Its credentials must have been checked. */
+export function ofSender<T>(parts: BySender<T>, { admission, payer }: AnyContext): T {
+	// A token that has just expired has no payer, and its request may be the retry of a large command.
+	return (admission?.principal ?? payer) === undefined ? parts.guest : parts.known;
+}
+
+/** The bound that a limit of the gateway sets. */
+export function boundOf(limits: GatewayLimits, name: keyof GatewayLimits): Bound {
+	const senders = name.startsWith('guest') ? ' for requests without credentials' : '';
+	const setBy = `limit '${name}'${senders}; set \`limits.${name}\` in the server's configuration`;
+	return { max: limits[name], setBy };
+}
+
+/** Returns the first of two equal bounds. */
+export function tighter(one: Bound, other: Bound): Bound {
+	return other.max < one.max ? other : one;
+}
+
 /** The largest body that an operation accepts: what its input schema can need, within the limits. */
 export function largestBody(
 	json: JsonSchema | undefined,
-	{ bodyBytes, jsonEntries, jsonDepth }: GatewayLimits,
-): BodySize {
+	limits: GatewayLimits,
+): BySender<BodyBounds> {
 	const needed = json === undefined ? nothing : sizeOf(json, json, new Map());
-	return {
-		bytes: Math.min(needed.bytes + spare.bytes, bodyBytes),
-		entries: Math.min(needed.entries + spare.entries, jsonEntries),
-		depth: Math.min(needed.depth + spare.depth, jsonDepth),
+	const within = (measure: keyof BodySize, limit: keyof GatewayLimits): Bound =>
+		tighter(boundOf(limits, limit), {
+			max: needed[measure] + spare[measure],
+			setBy: 'the schema of its input allows no more',
+		});
+	const known = {
+		bytes: within('bytes', 'bodyBytes'),
+		entries: within('entries', 'jsonEntries'),
+		depth: within('depth', 'jsonDepth'),
 	};
+	const bytes = tighter(known.bytes, boundOf(limits, 'guestBodyBytes'));
+	const entries = tighter(known.entries, boundOf(limits, 'guestJsonEntries'));
+	return { known, guest: { ...known, bytes, entries } };
+}
+
+/** The bytes of a body that a custom route or a proxy route accepts. */
+export function largestRouteBody(
+	{ bodyBytes }: { readonly bodyBytes?: number | undefined },
+	limits: GatewayLimits,
+): BySender<Bound> {
+	const { guest, known } = largestBody({}, limits);
+	if (bodyBytes === undefined) return { guest: guest.bytes, known: known.bytes };
+	const own = { max: bodyBytes, setBy: 'the option `bodyBytes` of its route' };
+	return { guest: own, known: own };
 }
 
 const nothing: BodySize = { bytes: 0, entries: 0, depth: 0 };

@@ -1,6 +1,8 @@
+import type { Bound } from '@flotilla/http';
 import { endToEndHeaders, hasBody, malformed, writableHeaders } from '@flotilla/http';
 import { isDeclaredError } from 'flotilla';
 import type { Fleet } from 'flotilla/run';
+import { type BySender, largestRouteBody, ofSender } from './body-size.ts';
 import type { CustomRoute } from './custom-route.ts';
 import type { HandlerParts } from './handler-parts.ts';
 import { holdEvents } from './held-response.ts';
@@ -13,16 +15,18 @@ import type { PathFields } from './route-table.ts';
 export class CustomRouteHandler {
 	readonly #route: CustomRoute;
 	readonly #parts: HandlerParts;
+	readonly #bodyBytes: BySender<Bound>;
 
 	constructor(route: CustomRoute, parts: HandlerParts) {
 		this.#route = route;
 		this.#parts = parts;
+		this.#bodyBytes = largestRouteBody(route, parts.limits);
 	}
 
 	/** Responds to an admitted request. */
 	async serve(context: RequestContext, fields: PathFields): Promise<void> {
-		const { fleet, bodies, limits } = this.#parts;
-		const { bodyBytes = limits.bodyBytes } = this.#route;
+		const { fleet, bodies } = this.#parts;
+		const bodyBytes = ofSender(this.#bodyBytes, context);
 		const body = hasBody(context.request) ? await bodies.receive(context, bodyBytes) : undefined;
 		const { principal, request: admitted } = context.admission as Admission;
 		await this.#parts.pipeline.awaitTurn(this.#route, admitted);

@@ -1,5 +1,5 @@
 import { isUtf8 } from 'node:buffer';
-import { malformed, unsupported } from '@flotilla/http';
+import { type Bound, malformed, tooLarge, unsupported } from '@flotilla/http';
 import { parsePairs, type Query } from './query-string.ts';
 import { shortened } from './strict-json.ts';
 
@@ -8,15 +8,15 @@ import { shortened } from './strict-json.ts';
  *
  * @param type Its whole `Content-Type`.
  * @throws {FlotillaError} `FLOTILLA_REQUEST_MALFORMED`; `FLOTILLA_CONTENT_TYPE_UNSUPPORTED`: it has a file.
+ *   `FLOTILLA_BODY_TOO_LARGE`: it has too many fields.
  */
-export async function parseForm(body: Buffer, type: string, entriesMax: number): Promise<Query> {
+export async function parseForm(body: Buffer, type: string, entries: Bound): Promise<Query> {
 	const isMultipart = /^multipart/i.test(type);
 	const text = body.toString();
 	// Before the parser, whose cost grows with the entries. The head of each part names its disposition.
 	const separator = isMultipart ? /\ncontent-disposition/i : '&';
-	if (text.split(separator, entriesMax + 2).length > entriesMax + Number(isMultipart)) {
-		malformed(`The form has more than ${entriesMax} fields.`);
-	}
+	if (text.split(separator, entries.max + 2).length > entries.max + Number(isMultipart))
+		throw tooLarge(entries, 'fields');
 	const encoded = isMultipart ? await urlEncoded(body, type) : text;
 	if (!isUtf8(body)) malformed('The body is not UTF-8.');
 	return parsePairs(encoded, 'The form');

@@ -4,15 +4,23 @@ import { type LimitValues, limitTable, resolveLimitTable } from 'flotilla/intern
 const ownLimits = {
 	bodyBytes: {
 		min: 1_024,
-		default: 1_048_576,
+		default: 8_388_608,
 		max: 67_108_864,
 		unit: 'bytes',
 		description:
 			'Bytes of a body, where the schema of the operation has no smaller bound; a larger one gets 413.',
 	},
+	guestBodyBytes: {
+		min: 1_024,
+		default: 1_048_576,
+		max: 67_108_864,
+		unit: 'bytes',
+		description:
+			'The same for a request without credentials, at most `bodyBytes`. If you set only `bodyBytes`, it applies to guests too.',
+	},
 	grpcMessageBytes: {
 		min: 1_024,
-		default: 4_194_304,
+		default: 8_388_608,
 		max: 67_108_864,
 		unit: 'bytes',
 		description:
@@ -50,11 +58,19 @@ const ownLimits = {
 	},
 	jsonEntries: {
 		min: 100,
-		default: 10_000,
+		default: 1_000_000,
 		max: 10_000_000,
 		unit: 'count',
 		description:
-			'Fields of objects and items of arrays in a body, where the schema of the operation has no smaller bound, and unknown fields in a gRPC request; more get 400.',
+			'Fields of objects and items of arrays in a body, where the schema of the operation has no smaller bound, and unknown fields in a gRPC request; more get 413.',
+	},
+	guestJsonEntries: {
+		min: 100,
+		default: 100_000,
+		max: 10_000_000,
+		unit: 'count',
+		description:
+			'The same for a request without credentials, at most `jsonEntries`. If you set only `jsonEntries`, it applies to guests too.',
 	},
 	jsonDepth: {
 		min: 2,
@@ -315,7 +331,7 @@ export const fixedLimits = {
  * @throws {FlotillaError} `FLOTILLA_CONFIGURATION`: a limit is unknown or out of range.
  */
 export function resolveGatewayLimits(given: Partial<GatewayLimits> = {}): GatewayLimits {
-	const limits = resolveLimitTable(gatewayLimitTable, given);
+	const limits = withDependentDefaults(resolveLimitTable(gatewayLimitTable, given), given);
 	if (limits.headersTimeoutMs > limits.requestTimeoutMs) {
 		reject(
 			`headersTimeoutMs (${limits.headersTimeoutMs}) must not be longer than requestTimeoutMs (${limits.requestTimeoutMs})`,
@@ -327,6 +343,21 @@ export function resolveGatewayLimits(given: Partial<GatewayLimits> = {}): Gatewa
 		);
 	}
 	return limits;
+}
+
+/** The default of a limit gives way to a related limit that is set. */
+function withDependentDefaults(
+	limits: GatewayLimits,
+	given: Partial<GatewayLimits>,
+): GatewayLimits {
+	const fitting = Math.max(limits.guestBodyBytes, Math.min(limits.bodyBytes, limits.bodiesBytes));
+	return {
+		...limits,
+		bodyBytes: given.bodyBytes ?? fitting,
+		guestBodyBytes: given.guestBodyBytes ?? given.bodyBytes ?? limits.guestBodyBytes,
+		jsonEntries: given.jsonEntries ?? Math.max(limits.jsonEntries, limits.guestJsonEntries),
+		guestJsonEntries: given.guestJsonEntries ?? given.jsonEntries ?? limits.guestJsonEntries,
+	};
 }
 
 function reject(reason: string): never {

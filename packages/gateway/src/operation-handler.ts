@@ -1,6 +1,6 @@
 import { hasBody, malformed, traversalOf } from '@flotilla/http';
 import { FlotillaError } from 'flotilla';
-import { type BodySize, largestBody } from './body-size.ts';
+import { type BodyBounds, type BySender, largestBody, ofSender } from './body-size.ts';
 import { rejectForged } from './cross-origin.ts';
 import { reportDeprecation } from './deprecation.ts';
 import { writeEvents } from './event-stream.ts';
@@ -28,7 +28,7 @@ import { markRounded, parseStrictJson } from './strict-json.ts';
 export class OperationHandler {
 	readonly #route: Route;
 	readonly #parts: HandlerParts;
-	readonly #largestBody: BodySize;
+	readonly #largestBody: BySender<BodyBounds>;
 	/** `undefined` for an operation without a cookie. */
 	readonly #cookie: OperationCookie | undefined;
 	readonly #transform: Transform | undefined;
@@ -77,7 +77,8 @@ export class OperationHandler {
 		const admission = await pipeline.admit(operation, gatewayRequest);
 		context.admission = admission;
 		const type = hasBody(request) ? checkContent(request, http.acceptsForms) : undefined;
-		const body = type && (await bodies.receive(context, this.#largestBody.bytes));
+		const body =
+			type && (await bodies.receive(context, ofSender(this.#largestBody, context).bytes));
 		const turn = body && pipeline.awaitTurnToParse(operation, admission, body);
 		if (turn !== undefined) await turn;
 		let input: unknown;
@@ -136,8 +137,9 @@ export class OperationHandler {
 		};
 	}
 
-	#formOf({ request }: RequestContext, body: Buffer): Promise<Query> {
-		return parseForm(body, request.headers['content-type'] ?? '', this.#largestBody.entries);
+	#formOf(context: RequestContext, body: Buffer): Promise<Query> {
+		const { entries } = ofSender(this.#largestBody, context);
+		return parseForm(body, context.request.headers['content-type'] ?? '', entries);
 	}
 
 	#inputOf(context: RequestContext, path: PathFields, body: Buffer | Query | undefined): unknown {
@@ -150,7 +152,9 @@ export class OperationHandler {
 			path,
 			query,
 			body:
-				isJson && body.length > 0 ? parseStrictJson(body, this.#largestBody, replace) : undefined,
+				isJson && body.length > 0
+					? parseStrictJson(body, ofSender(this.#largestBody, context), replace)
+					: undefined,
 			form: isJson ? undefined : body,
 			headers,
 			cookie: this.#cookie?.read(context.request),

@@ -61,13 +61,18 @@ test('streams with large bodies end when others need the memory, and those with 
 });
 
 test('a body with more than its operation can need is rejected before it is parsed', async () => {
-	await using gateway = await openTestGateway();
+	await using gateway = await openTestGateway({ limits: { jsonEntries: 10_000 } });
 	const keys = Array.from({ length: 90_000 }, (_, index) => `"k${index}":0`).join();
 	const items = '0,'.repeat(300_000);
 	for (const [body, path, status, detail] of [
-		[`{${keys}}`, '/v1/things', 400, /more than 10000 fields and items/],
-		[`{"name":"a","parts":[${items}0]}`, '/v1/things', 400, /more than 10000 fields and items/],
-		[`{${keys.slice(0, 4_000)}}`, '/v1/ping', 400, /more than 100 fields and items/],
+		[`{${keys}}`, '/v1/things', 413, /more than 10000 fields and items \(limit 'jsonEntries'/],
+		[
+			`{"name":"a","parts":[${items}0]}`,
+			'/v1/things',
+			413,
+			/more than 10000 fields and items \(limit 'jsonEntries'/,
+		],
+		[`{${keys.slice(0, 4_000)}}`, '/v1/ping', 413, /more than 100 fields and items \(the schema/],
 		[`{"a":${'['.repeat(4)}${']'.repeat(4)}}`, '/v1/ping', 400, /deeper than 4 levels/],
 		[`{${keys}}`, '/v1/ping', 413, /more than 4096 bytes/],
 	] as const) {
@@ -104,7 +109,10 @@ for (const moment of ['before', 'while']) {
 		leaving.abort();
 		if (moment === 'before') await once(request, 'close');
 		await assert.rejects(
-			new RequestBodies(1_024).receive({ request, response, client: { address: 'a' } }, 1_024),
+			new RequestBodies(1_024).receive(
+				{ request, response, client: { address: 'a' } },
+				{ max: 1_024, setBy: 'this test' },
+			),
 			{
 				code: 'FLOTILLA_CANCELLED',
 			},

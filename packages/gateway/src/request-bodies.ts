@@ -1,4 +1,5 @@
 import {
+	type Bound,
 	Budget,
 	type Claim,
 	type Client,
@@ -34,21 +35,21 @@ export class RequestBodies {
 	/**
 	 * Receives a body. Its memory counts until the end of the response.
 	 *
-	 * @param bytesMax The largest body that is accepted here.
+	 * @param bytes The largest body that is accepted here.
 	 * @throws {FlotillaError} `FLOTILLA_BODY_TOO_LARGE`; `FLOTILLA_OVERLOADED`: there is no room for it.
 	 *   `FLOTILLA_CANCELLED`: the client has left.
 	 */
-	receive(exchange: Exchange, bytesMax: number): Promise<Buffer> {
+	receive(exchange: Exchange, bytes: Bound): Promise<Buffer> {
 		const { request, response } = exchange;
 		// The client may have left while its credentials were checked. No event would come to free its place.
 		if (request.aborted || response.destroyed) return Promise.reject(cancelled());
 		// A small body that has arrived with its head needs neither a copy nor a claim.
 		const isSmall =
 			request instanceof nodeHttp.IncomingMessage &&
-			request.readableLength <= Math.min(bytesMax, fixedLimits.unchargedBytes);
+			request.readableLength <= Math.min(bytes.max, fixedLimits.unchargedBytes);
 		const whole = isSmall ? takeWholeBody(request) : undefined;
 		if (whole !== undefined) return Promise.resolve(whole);
-		return new ArrivingBody(exchange, this.#budget, bytesMax).whole;
+		return new ArrivingBody(exchange, this.#budget, bytes).whole;
 	}
 }
 
@@ -56,6 +57,8 @@ export class RequestBodies {
 class ArrivingBody implements Holder {
 	readonly #exchange: Exchange;
 	readonly #budget: Budget;
+	readonly #bytes: Bound;
+	/** The announced length, or else the bound. */
 	readonly #bytesMax: number;
 	readonly #received = Promise.withResolvers<Buffer>();
 	#buffer = empty;
@@ -63,14 +66,16 @@ class ArrivingBody implements Holder {
 	#claim: Claim | undefined;
 	#hasArrived = false;
 
-	constructor(exchange: Exchange, budget: Budget, bytesMax: number) {
+	constructor(exchange: Exchange, budget: Budget, bytes: Bound) {
 		this.#exchange = exchange;
 		this.#budget = budget;
-		this.#bytesMax = bytesMax;
+		this.#bytes = bytes;
 		const { request, response } = exchange;
+		const announced = Number(request.headers['content-length']);
+		this.#bytesMax = Math.min(announced || Infinity, bytes.max);
 		response.on('close', () => (this.#hasArrived ? this.#free() : this.#reject(cancelled())));
 		request.on('error', (error) => this.#reject(error));
-		if (Number(request.headers['content-length']) > bytesMax) this.#reject(tooLarge(bytesMax));
+		if (announced > bytes.max) this.#reject(tooLarge(bytes));
 		else request.on('data', this.#take);
 		request.on('end', () => {
 			// In HTTP/2, the half of a cancelled body ends like a whole one.
@@ -100,9 +105,10 @@ class ArrivingBody implements Holder {
 	readonly #take = (chunk: Buffer): void => {
 		const needed = this.#length + chunk.length;
 		if (needed > this.#buffer.length) {
-			const size = Math.min(Math.max(2 * this.#buffer.length, needed), this.#bytesMax);
-			if (needed > size || !this.#charge(size)) {
-				this.#reject(needed > size ? tooLarge(this.#bytesMax) : noRoom());
+			const size = Math.max(Math.min(2 * this.#buffer.length, this.#bytesMax), needed);
+			const isTooLarge = needed > this.#bytes.max;
+			if (isTooLarge || !this.#charge(size)) {
+				this.#reject(isTooLarge ? tooLarge(this.#bytes) : noRoom());
 				return;
 			}
 			const larger = Buffer.allocUnsafeSlow(size);

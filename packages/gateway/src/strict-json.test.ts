@@ -7,8 +7,8 @@ import { parseStrictJson } from './strict-json.ts';
 
 const parse = (text: string | Uint8Array, depthMax = 100): unknown =>
 	parseStrictJson(typeof text === 'string' ? Buffer.from(text) : text, {
-		depth: depthMax,
-		entries: 100_000,
+		depth: { max: depthMax, setBy: 'this test' },
+		entries: { max: 100_000, setBy: 'this test' },
 	});
 
 test('any output of JSON.stringify without the key __proto__ is parsed without a change', async () => {

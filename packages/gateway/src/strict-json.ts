@@ -1,8 +1,8 @@
 import { isUtf8 } from 'node:buffer';
-import { malformed } from '@flotilla/http';
+import { malformed, tooLarge } from '@flotilla/http';
 import { isFlotillaError } from 'flotilla';
 import { isRoundedInteger, parseForeignJson, roundingProblem } from 'flotilla/internal';
-import type { BodySize } from './body-size.ts';
+import type { BodyBounds } from './body-size.ts';
 
 /**
  * Parses a body as JSON (RFC 8259) with the rules of I-JSON (RFC 7493). Rejects everything that two parsers
@@ -13,10 +13,11 @@ import type { BodySize } from './body-size.ts';
  * @param replace Returns the value in place of an integer that a number would round. By default, the body is rejected.
  * @throws {FlotillaError} `FLOTILLA_REQUEST_MALFORMED`: not UTF-8, not JSON, a repeated key in an object, an
  *   unpaired surrogate or U+0000 in a string, too much nesting, or a key that could change a prototype.
+ *   `FLOTILLA_BODY_TOO_LARGE`: too many entries.
  */
 export function parseStrictJson(
 	body: Uint8Array,
-	max: Omit<BodySize, 'bytes'>,
+	max: Omit<BodyBounds, 'bytes'>,
 	replace: (numeral: string) => unknown = rejectRounded,
 ): unknown {
 	const { keys, hasRounded, hasBadEscapes } = scan(body, max);
@@ -67,8 +68,9 @@ interface Scan {
 }
 
 /** Checks entries and depth without parsing. The parser rejects what is not JSON. */
-function scan(body: Uint8Array, max: Omit<BodySize, 'bytes'>): Scan {
+function scan(body: Uint8Array, max: Omit<BodyBounds, 'bytes'>): Scan {
 	const { length } = body;
+	const [depthMax, entriesMax] = [max.depth.max, max.entries.max];
 	let keys = 0;
 	let depth = 0;
 	let entries = 0;
@@ -102,14 +104,10 @@ function scan(body: Uint8Array, max: Omit<BodySize, 'bytes'>): Scan {
 			depth--; // } ]
 		else if (byte === 0x2c || byte === 0x7b || byte === 0x5b) {
 			// , { [
-			if (byte !== 0x2c && ++depth > max.depth) {
-				malformed(`The body is nested deeper than ${max.depth} levels, which is the limit here.`);
+			if (byte !== 0x2c && ++depth > depthMax) {
+				malformed(`The body is nested deeper than ${depthMax} levels (${max.depth.setBy}).`);
 			}
-			if (++entries > max.entries) {
-				malformed(
-					`The body has more than ${max.entries} fields and items, which is the limit here.`,
-				);
-			}
+			if (++entries > entriesMax) throw tooLarge(max.entries, 'fields and items');
 		}
 	}
 	return { keys, hasRounded, hasBadEscapes };

@@ -14,6 +14,6 @@ export {
 	writableHeaders,
 } from './header-filter.ts';
 export { nodeHttp } from './node-http.ts';
-export { malformed, tooLarge, unsupported } from './rejections.ts';
+export { type Bound, malformed, tooLarge, unsupported } from './rejections.ts';
 export { hasBody, isHandshake, malformedHead, type RequestHead } from './request-head.ts';
 export { takeWholeBody } from './whole-body.ts';

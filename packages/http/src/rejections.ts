@@ -10,8 +10,22 @@ export function unsupported(message: string): never {
 	throw new FlotillaError('FLOTILLA_CONTENT_TYPE_UNSUPPORTED', message);
 }
 
-/** @param effect `unknown` if a part of the body has been passed on. */
-export function tooLarge(bytesMax: number, effect: Effect = 'none'): FlotillaError {
-	const message = `The body has more than ${bytesMax} bytes, which is the limit here.`;
+/** The most of something that a request may have, and what decides that. */
+export interface Bound {
+	readonly max: number;
+	/** For messages, such as `limit 'bodyBytes'`. */
+	readonly setBy: string;
+}
+
+/**
+ * @param unit What the bound counts.
+ * @param effect `unknown` if a part of the body has been passed on.
+ */
+export function tooLarge(
+	{ max, setBy }: Bound,
+	unit = 'bytes',
+	effect: Effect = 'none',
+): FlotillaError {
+	const message = `The body has more than ${max} ${unit} (${setBy}).`;
 	return new FlotillaError('FLOTILLA_BODY_TOO_LARGE', message, { effect });
 }

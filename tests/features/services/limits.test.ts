@@ -169,6 +169,7 @@ const values: Limits = {
 	inactiveReaderRetentionMs: 2 * dayMs,
 	jobInputLength: 1_024,
 	jobsPerTransaction: 2,
+	jobTimeoutMs: 30_000,
 	jobConcurrency: 80,
 	urgentJobReserve: 3,
 	missedRuns: 2,
@@ -443,6 +444,16 @@ const checks: Record<keyof Limits, Check> = {
 			bench.inCommand(({ tx }) => tx((t) => times(count, () => t.enqueue.lab.command(input))));
 		await assert.rejects(enqueue(value + 1), exceeded(name, value));
 		await enqueue(value);
+	},
+	async jobTimeoutMs(bench, value, name) {
+		const aborted = Promise.withResolvers<never>();
+		const input = bench.input((_, { signal }) => {
+			signal.addEventListener('abort', () => aborted.reject(signal.reason));
+			return aborted.promise;
+		});
+		await bench.inCommand(({ tx }) => tx((t) => t.enqueue.lab.untimed(input)));
+		assertAbout(await bench.timeOf(aborted.promise, 100), value);
+		await assert.rejects(aborted.promise, exceeded(name, value));
 	},
 	async jobConcurrency(bench, value) {
 		const { seen, work } = overlapping(bench);

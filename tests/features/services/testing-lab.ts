@@ -31,7 +31,10 @@ export const Lab = contract('lab', {
 		query: { input: Work, http: 'GET /query', auth: 'public' },
 		watch: { output: stream(z.int()) },
 	},
-	commands: { command: { input: Work, timeoutMs: 3_600_000, errors: { declined: z.object({}) } } },
+	commands: {
+		command: { input: Work, timeoutMs: 3_600_000, errors: { declined: z.object({}) } },
+		untimed: { input: Work },
+	},
 	events: { noted: { data: Note, key: 'key' } },
 });
 
@@ -165,6 +168,8 @@ export class Bench implements AsyncDisposable {
 			},
 			commands: {
 				command: async ({ id }, call) => void (await this.#handlers[id]?.(environment, call)),
+				untimed: async ({ id }, call) =>
+					void (await this.#handlers[id]?.(environment, call as never)),
 			},
 			on: { lab: { noted: async () => void (await this.onNoted()) } },
 			elect: { leader: () => {} },

@@ -5,7 +5,7 @@ import type { Config } from '@flotilla/server';
 export default {
 	app: './src/app.ts',
 	port: 8080,
-	// limits: { bodyBytes: 4_194_304, drainMs: 30_000 },
+	// limits: { bodyBytes: 16_777_216, drainMs: 30_000 },
 	// Every operation of this app requires a token with the scope `till`. `flotilla dev` makes one
 	// for this machine. To accept tokens of your users, add a verifier:
 	//

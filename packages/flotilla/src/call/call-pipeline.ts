@@ -67,7 +67,7 @@ export class CallPipeline implements CallOwner {
 		this.#host = host;
 		this.#telemetry = telemetry;
 		this.#deadlines = new Deadlines(host.clock);
-		this.#supervised = new SupervisedCalls(host.clock, this.#deadlines, limits.callTimeoutMs);
+		this.#supervised = new SupervisedCalls(host.clock, this.#deadlines, limits);
 		const { metrics } = telemetry;
 		metrics.gauge('flotilla.calls.limit', 'The most calls in progress.', {}).value =
 			limits.callsInFlight;

@@ -9,8 +9,12 @@ export function effectWhileRunning({ command }: CallContext): Effect {
 }
 
 /** The error of a call that exceeded its deadline. */
-export function deadlineError({ address }: Operation, effect: Effect = 'none'): FlotillaError {
-	const message = `${address} did not finish before its deadline.`;
+export function deadlineError(
+	{ address }: Operation,
+	effect: Effect = 'none',
+	why = '',
+): FlotillaError {
+	const message = `${address} did not finish before its deadline${why}.`;
 	const details = { operation: address };
 	return new FlotillaError('FLOTILLA_DEADLINE_EXCEEDED', message, { effect, details });
 }

@@ -2,6 +2,7 @@ import type { Operation } from '../contract/compile-operations.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import type { Clock, Timer } from '../host/clock.ts';
 import { InFlight } from '../host/in-flight.ts';
+import type { Limits } from '../limits.ts';
 import type { CallContext } from './call-context.ts';
 import { deadlineError, effectWhileRunning } from './cancellation-errors.ts';
 import type { Deadlines, Expiring } from './deadlines.ts';
@@ -20,10 +21,10 @@ export class SupervisedCalls {
 	/** The latest attempt of each command whose handler has not returned. */
 	readonly #running = new InFlight<string, Promise<unknown>>();
 
-	constructor(clock: Clock, deadlines: Deadlines, defaultTimeoutMs: number) {
+	constructor(clock: Clock, deadlines: Deadlines, limits: Limits) {
 		this.#clock = clock;
 		this.#deadlines = deadlines;
-		this.#defaultTimeoutMs = defaultTimeoutMs;
+		this.#defaultTimeoutMs = Math.max(limits.jobTimeoutMs, limits.callTimeoutMs);
 	}
 
 	/** Runs a handler. After a lost connection, an earlier attempt may still run here: it waits for that. */
@@ -91,7 +92,7 @@ class Pulse implements Expiring {
 			operation: operation.address,
 			timeoutMs: this.#timeoutMs,
 		});
-		cancellation.cancel(deadlineError(operation, effectWhileRunning(this.#call)));
+		cancellation.cancel(this.#timeoutError());
 	}
 
 	/** Called when the handler has returned. Returns the error of an attempt that has timed out. */
@@ -100,8 +101,14 @@ class Pulse implements Expiring {
 		this.#deadlines.remove(this);
 		this.#pause?.cancel();
 		this.#report();
-		const call = this.#call;
-		return this.#hasTimedOut ? deadlineError(call.operation, effectWhileRunning(call)) : undefined;
+		return this.#hasTimedOut ? this.#timeoutError() : undefined;
+	}
+
+	#timeoutError(): FlotillaError {
+		const { operation } = this.#call;
+		const setBy = operation.timeoutMs === undefined ? "limit 'jobTimeoutMs'" : 'its `timeoutMs`';
+		const why = `: it sent no heartbeat for ${this.#timeoutMs} ms (${setBy})`;
+		return deadlineError(operation, effectWhileRunning(this.#call), why);
 	}
 
 	#beat(progress: unknown): void {

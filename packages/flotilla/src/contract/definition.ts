@@ -139,7 +139,7 @@ export interface OperationDefinition {
 	readonly grpc?: { readonly method: string };
 	/** The permitted callers: `public`, or principals with this scope, or with all scopes of a list. Required when there is an `http` binding. */
 	readonly auth?: string | readonly [string, ...string[]];
-	/** The default timeout of callers, 1 to 3_600_000 ms. By default the limit `callTimeoutMs`, and none for streams. */
+	/** The default timeout of callers, 1 to 3_600_000 ms. By default the limit `callTimeoutMs`, `jobTimeoutMs` for a job, and none for streams. */
 	readonly timeoutMs?: number;
 	/**
 	 * The service level objective: the fraction `target` of the calls (between 0 and 1) succeeds within `latencyMs`.

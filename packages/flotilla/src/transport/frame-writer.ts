@@ -89,6 +89,6 @@ function writeName(bytes: Uint8Array, at: number, name: string): void {
 }
 
 function tooLarge(sizeBytes: number): FlotillaError {
-	const message = `A frame of ${sizeBytes} bytes exceeds the limit of ${formatLimits.frameBytes}.`;
+	const message = `A frame of ${sizeBytes} bytes exceeds the limit of ${formatLimits.frameBytes} (fixed limit 'frameBytes'). Send the value in pages, or as a stream.`;
 	return new FlotillaError('FLOTILLA_BODY_TOO_LARGE', message);
 }

@@ -179,7 +179,7 @@ function missingResult(operation: Operation): FlotillaError {
 function checkedLength(operation: Operation, value: unknown): unknown {
 	const length = JSON.stringify(value)?.length ?? 0;
 	if (length <= formatLimits.responseLength) return value;
-	const message = `The response of ${operation.address} has ${length} characters; the limit is ${formatLimits.responseLength}.`;
+	const message = `The response of ${operation.address} has ${length} characters; the limit is ${formatLimits.responseLength} (fixed limit 'responseLength'). Return less, and offer the rest as a query.`;
 	throw errorOf(operation, 'FLOTILLA_OUTPUT_INVALID', message, 'none');
 }
 

@@ -1,6 +1,7 @@
 import type { IncomingMessage } from 'node:http';
 import { type Effect, FlotillaError } from 'flotilla';
 import { GraphQLError, type GraphQLSchema, OperationTypeNode } from 'graphql';
+import { type BodyBounds, type BySender, largestBody, ofSender } from '../body-size.ts';
 import { eventText, writeEvents } from '../event-stream.ts';
 import type { LastingParts } from '../handler-parts.ts';
 import { idempotencyKeyOf } from '../idempotency-key.ts';
@@ -37,15 +38,17 @@ export interface GraphqlHandlerOptions {
 export class GraphqlHandler {
 	readonly #parts: LastingParts;
 	readonly #documents: Documents;
+	readonly #largestBody: BySender<BodyBounds>;
 
 	constructor(parts: LastingParts, { schema, introspection }: GraphqlHandlerOptions) {
 		this.#parts = parts;
+		this.#largestBody = largestBody({}, parts.limits);
 		this.#documents = new Documents(schema, { introspection });
 	}
 
 	/** Runs the document of a request and sends the response. */
 	async serve(context: RequestContext): Promise<void> {
-		const { pipeline, bodies, limits } = this.#parts;
+		const { pipeline, bodies } = this.#parts;
 		context.route = graphqlPath;
 		if (isBrowser(context.request)) return context.respond(303, { location: 'docs/#graphql' });
 		const isPost = context.request.method === 'POST';
@@ -53,7 +56,8 @@ export class GraphqlHandler {
 		const request = gatewayRequestOf(context);
 		// Introspection and wrong documents call no operation, and cost more than most calls.
 		await pipeline.prepay(request);
-		const body = isPost ? await bodies.receive(context, limits.bodyBytes) : undefined;
+		const { bytes } = ofSender(this.#largestBody, context);
+		const body = isPost ? await bodies.receive(context, bytes) : undefined;
 		if (isPost) await pipeline.awaitTurn(wholeRequest, request);
 		const cost = this.#newCost(context);
 		const operation = this.#bind(this.#read(context, body), cost, isPost);
@@ -69,10 +73,11 @@ export class GraphqlHandler {
 		return this.#respond(context, outcome, cost.effect);
 	}
 
-	#read({ request: { url = '' } }: RequestContext, body: Buffer | undefined): GraphqlRequest {
+	#read(context: RequestContext, body: Buffer | undefined): GraphqlRequest {
+		const { url = '' } = context.request;
 		const { limits } = this.#parts;
 		const parseJson = (bytes: Uint8Array): unknown =>
-			parseStrictJson(bytes, { entries: limits.jsonEntries, depth: limits.jsonDepth });
+			parseStrictJson(bytes, ofSender(this.#largestBody, context));
 		if (body !== undefined) return requestOfBody(parseJson(body));
 		const [, text = ''] = /\?(.*)$/.exec(url) ?? [];
 		const query = parseQuery(text, limits.queryLength);

@@ -3,6 +3,7 @@ import type { GrpcStatus } from '@flotilla/http/grpc';
 import { decodeMessage, encodeMessage, messageOfJson } from '@flotilla/http/protobuf';
 import { FlotillaError, isDeclaredError, isFlotillaError } from 'flotilla';
 import type { ContractsLock, Operation } from 'flotilla/internal';
+import { ofSender } from '../body-size.ts';
 import { reportDeprecation } from '../deprecation.ts';
 import type { LastingParts } from '../handler-parts.ts';
 import type { RequestStream } from '../http2/request-stream.ts';
@@ -25,7 +26,7 @@ import { webProtocolOf } from './web-protocols.ts';
 const noHeaders = {};
 
 /** The largest request of health and reflection. */
-const OWN_REQUEST_BYTES = 4_096;
+const OWN_REQUEST_BYTES = { max: 4_096, setBy: 'health and reflection need no more' };
 
 /** Serves operations over gRPC: translates between its messages and the pipeline. */
 export class GrpcHandler {
@@ -124,16 +125,17 @@ export class GrpcHandler {
 
 	async #call(method: GrpcMethod, context: CallContext): Promise<void> {
 		const { operation, request, response } = method;
-		const { pipeline, bodies, limits } = this.#parts;
+		const { pipeline, bodies } = this.#parts;
 		const exchange = context.request;
 		context.route = exchange.url;
 		const admission = await this.#admit(operation, context, exchange.call.timeoutMs());
-		const message = await receiveMessage(context, bodies, limits.grpcMessageBytes);
+		const { binaryBytes, decoding } = ofSender(method.bounds, context);
+		const message = await receiveMessage(context, bodies, binaryBytes);
 		const turn = pipeline.awaitTurnToParse(operation, admission, message);
 		if (turn !== undefined) await turn;
 		let input: unknown;
 		try {
-			input = inputOf(method, decodeMessage(request.type, message, method.decoding));
+			input = inputOf(method, decodeMessage(request.type, message, decoding));
 		} catch (error) {
 			input = await pipeline.rejectInTurn(operation, admission, error);
 		}
@@ -155,8 +157,8 @@ export class GrpcHandler {
 	}
 
 	async #callFromWeb(method: GrpcMethod, call: WebCall): Promise<void> {
-		const { operation, request, response, largestRequest: size } = method;
-		const { pipeline, limits } = this.#parts;
+		const { operation, request, response } = method;
+		const { pipeline } = this.#parts;
 		const { context, protocol } = call;
 		const admission = await this.#admit(
 			operation,
@@ -166,13 +168,14 @@ export class GrpcHandler {
 		const kind = operation.streaming ? 'streaming' : 'unary';
 		if ((protocol.only ?? kind) !== kind)
 			unsupported(`${protocol.contentType} cannot call a ${kind} method.`);
-		const bytes = await call.receive(protocol.isJson ? size.bytes : limits.grpcMessageBytes);
+		const { json, binaryBytes, decoding } = ofSender(method.bounds, context);
+		const bytes = await call.receive(protocol.isJson ? json.bytes : binaryBytes);
 		await pipeline.awaitTurnToParse(operation, admission, bytes);
 		let input: unknown;
 		try {
 			const message = protocol.isJson
-				? messageOfJson(request.type, parseStrictJson(bytes, size), size)
-				: decodeMessage(request.type, bytes, method.decoding);
+				? messageOfJson(request.type, parseStrictJson(bytes, json), decoding)
+				: decodeMessage(request.type, bytes, decoding);
 			input = inputOf(method, message);
 		} catch (error) {
 			input = await pipeline.rejectInTurn(operation, admission, error);
@@ -223,7 +226,7 @@ export class GrpcHandler {
 				return context.respond(200, noHeaders, await this.health.check(message));
 			await this.health.watch(message, context.gatewayRequest(), (status) => call.send(status));
 		} else {
-			for await (const message of call.messages(OWN_REQUEST_BYTES)) {
+			for await (const message of call.messages(OWN_REQUEST_BYTES.max)) {
 				if (!(await this.#write(context, this.#reflection.respond(message)))) break;
 			}
 		}

@@ -1,7 +1,8 @@
+import type { Bound } from '@flotilla/http';
 import type { DecodeOptions } from '@flotilla/http/protobuf';
 import { type Contract, FlotillaError } from 'flotilla';
 import type { ContractsLock } from 'flotilla/internal';
-import { type BodySize, largestBody } from '../body-size.ts';
+import { type BodyBounds, type BySender, boundOf, largestBody, tighter } from '../body-size.ts';
 import type { GatewayLimits } from '../limits.ts';
 import { reachableOperations } from '../pipeline/operation-pipeline.ts';
 import { type DescribedFile, describeServices, encodeFile } from './descriptors.ts';
@@ -9,8 +10,13 @@ import { type GrpcService, grpcService, type MethodTypes } from './grpc-service.
 
 /** An operation as a method that the gateway serves. */
 export interface GrpcMethod extends MethodTypes {
-	/** For a request in JSON. A binary one may have more bytes, in fields that a newer client knows. */
-	readonly largestRequest: BodySize;
+	readonly bounds: BySender<RequestBounds>;
+}
+
+interface RequestBounds {
+	readonly json: BodyBounds;
+	/** A binary request may have more bytes than its schema needs, in fields that a newer client knows. */
+	readonly binaryBytes: Bound;
 	readonly decoding: DecodeOptions;
 }
 
@@ -58,12 +64,16 @@ export function grpcServices(
 }
 
 function withLimits(method: MethodTypes, limits: GatewayLimits): GrpcMethod {
-	const bodyBytes = Math.min(limits.bodyBytes, limits.grpcMessageBytes);
-	const largestRequest = largestBody(method.operation.input?.json, { ...limits, bodyBytes });
-	const { entries, depth } = largestRequest;
-	return {
-		...method,
-		largestRequest,
-		decoding: { entries, depth, unknownFields: limits.jsonEntries },
+	const binaryBytes = boundOf(limits, 'grpcMessageBytes');
+	const ofInput = largestBody(method.operation.input?.json, limits);
+	const ofAny = largestBody({}, limits);
+	const boundsOf = (sender: keyof BySender<unknown>): RequestBounds => {
+		const { bytes, entries, depth } = ofInput[sender];
+		return {
+			json: { bytes: tighter(bytes, binaryBytes), entries, depth },
+			binaryBytes,
+			decoding: { entries, depth: depth.max, unknownFields: ofAny[sender].entries },
+		};
 	};
+	return { ...method, bounds: { guest: boundsOf('guest'), known: boundsOf('known') } };
 }

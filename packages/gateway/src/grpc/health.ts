@@ -114,7 +114,7 @@ export class GrpcHealth {
 }
 
 function serviceOf(message: Uint8Array): string {
-	const size = { entries: 1, depth: 1 };
+	const size = { entries: { max: 1, setBy: 'a health check has no more' }, depth: 1 };
 	return (decodeMessage(request, message, size) as { readonly service?: string }).service ?? '';
 }
 

@@ -48,7 +48,7 @@ export const reflectionPaths: readonly string[] = ['v1', 'v1alpha'].map(
 	(version) => `/grpc.reflection.${version}.ServerReflection/ServerReflectionInfo`,
 );
 
-const REQUEST_SIZE = { entries: 10, depth: 2 };
+const REQUEST_SIZE = { entries: { max: 10, setBy: 'reflection needs no more' }, depth: 2 };
 
 /** Describes the services and their messages to clients, so that they need no files. */
 export class Reflection {

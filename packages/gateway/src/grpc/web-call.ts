@@ -1,4 +1,4 @@
-import { unsupported } from '@flotilla/http';
+import { type Bound, unsupported } from '@flotilla/http';
 import { FRAME_HEAD_BYTES, framed, type GrpcStatus, onlyFrame } from '@flotilla/http/grpc';
 import type { LastingParts } from '../handler-parts.ts';
 import type { RequestContext, ResponseHeaders } from '../request-context.ts';
@@ -26,7 +26,7 @@ export class WebCall {
 	 *
 	 * @throws {FlotillaError} As `receiveMessage`.
 	 */
-	async receive(bytesMax: number): Promise<Buffer> {
+	async receive(bytes: Bound): Promise<Buffer> {
 		const { context, protocol } = this;
 		const { bodies } = this.#parts;
 		const encoding = context.request.headers[protocol.encodingHeader] ?? 'identity';
@@ -34,14 +34,14 @@ export class WebCall {
 		if (!allowsGzip && encoding !== 'identity')
 			unsupported('The request is compressed, but not with gzip.');
 		const isFramed = protocol.lastFrame !== undefined;
-		const bodyBytes = bytesMax + (isFramed ? FRAME_HEAD_BYTES : 0);
+		const bodyBytes = bytes.max + (isFramed ? FRAME_HEAD_BYTES : 0);
 		const body = protocol.isText
-			? fromBase64(await bodies.receive(context, 4 * Math.ceil(bodyBytes / 3)))
-			: await bodies.receive(context, bodyBytes);
+			? fromBase64(await bodies.receive(context, { ...bytes, max: 4 * Math.ceil(bodyBytes / 3) }))
+			: await bodies.receive(context, { ...bytes, max: bodyBytes });
 		const { message, isGzipped } = isFramed
-			? onlyFrame(body, { bytesMax, allowsGzip })
+			? onlyFrame(body, { bytesMax: bytes.max, allowsGzip })
 			: { message: body, isGzipped: allowsGzip && body.length > 0 };
-		return isGzipped ? decompressed(message, context, { bodies, bytesMax }) : message;
+		return isGzipped ? decompressed(message, context, { bodies, bytes }) : message;
 	}
 
 	/** Sends the whole response of a unary call. */

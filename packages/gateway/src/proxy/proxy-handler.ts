@@ -1,6 +1,7 @@
-import { type HeaderFields, hasBody, takeWholeBody, tooLarge } from '@flotilla/http';
+import { type Bound, type HeaderFields, hasBody, takeWholeBody, tooLarge } from '@flotilla/http';
 import { type ForwardedRequest, type Forwarder, isUpstreamFailure } from '@flotilla/http/proxy';
 import { FlotillaError } from 'flotilla';
+import { type BySender, largestRouteBody, ofSender } from '../body-size.ts';
 import type { UpstreamConnections } from '../budgets/upstream-connections.ts';
 import { rejectForged } from '../cross-origin.ts';
 import type { HandlerParts } from '../handler-parts.ts';
@@ -29,7 +30,7 @@ export class ProxyHandler {
 	readonly #upstreams: UpstreamConnections;
 	readonly #mirror: Mirror | undefined;
 	readonly #checkInnerRoutes: ReturnType<typeof innerRoutesCheck>;
-	readonly #bodyBytes: number;
+	readonly #bodyBytes: BySender<Bound>;
 	readonly #ownCookies: ReadonlySet<string>;
 	/** Those, and the cookies with tokens. */
 	readonly #credentialCookies: ReadonlySet<string>;
@@ -43,7 +44,7 @@ export class ProxyHandler {
 		this.#turns = new TargetTurns(route.to);
 		this.#mirror = origin === undefined ? undefined : new Mirror({ ...parts, origin, route });
 		this.#checkInnerRoutes = innerRoutesCheck(route, parts.proxies);
-		this.#bodyBytes = route.bodyBytes ?? parts.limits.bodyBytes;
+		this.#bodyBytes = largestRouteBody(route, parts.limits);
 		this.#ownCookies = cookieNames(parts.fleet.contracts);
 		this.#credentialCookies = new Set([...this.#ownCookies, ...parts.tokens.cookieNames]);
 		this.#credentialHeaders = [
@@ -57,8 +58,8 @@ export class ProxyHandler {
 		const { forwarder, pipeline } = this.#parts;
 		const mirror = this.#mirror;
 		this.#checkInnerRoutes(request.url ?? '', context.admission?.principal);
-		if (Number(request.headers['content-length']) > this.#bodyBytes)
-			throw tooLarge(this.#bodyBytes);
+		const bodyBytes = ofSender(this.#bodyBytes, context);
+		if (Number(request.headers['content-length']) > bodyBytes.max) throw tooLarge(bodyBytes);
 		const head = this.#requestOf(context);
 		await forwarder.afterReads();
 		if (head.upgrade !== null) await this.#admitWebSocket(context);
@@ -72,7 +73,7 @@ export class ProxyHandler {
 				response,
 				head,
 				body,
-				bodyBytes: this.#bodyBytes,
+				bodyBytes,
 				tap: mirror && ((chunks) => mirror.copyWith(head, chunks)),
 				origins: this.#turns.origins,
 				choose: (candidates) => this.#turns.next(candidates),

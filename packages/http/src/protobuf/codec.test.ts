@@ -94,8 +94,9 @@ test('every decoder skips unknown fields of every wire type, at every depth', ()
 
 test('unknown fields have a separate limit, which counts those in groups', () => {
 	const hex = unknowns.join(' ');
-	decode(hex, { ...strict, entries: 0, unknownFields: 7 });
-	assert.throws(() => decode(hex, { ...strict, unknownFields: 6 }), /too many unknown/);
+	const bound = (max: number) => ({ max, setBy: 'this test' });
+	decode(hex, { ...strict, entries: bound(0), unknownFields: bound(7) });
+	assert.throws(() => decode(hex, { ...strict, unknownFields: bound(6) }), /more than 6 unknown/);
 	const groups = (count: number) => '7b'.repeat(count) + '7c'.repeat(count);
 	decode(groups(100), strict);
 	assert.throws(() => decode(groups(101), strict), /100 levels/);

@@ -87,14 +87,14 @@ export class Attempt implements Dispatcher.DispatchHandler {
 	async *#chunks(): AsyncGenerator<Buffer> {
 		// undici begins to read even for a failed attempt, whose body belongs to the next one.
 		if (this.#failure !== undefined) throw this.#failure;
-		const { request, bodyBytes = Infinity } = this.#forwarding;
+		const { request, bodyBytes } = this.#forwarding;
 		let bytes = 0;
 		try {
 			// A destroyed request could not get a response.
 			for await (const chunk of request.iterator({ destroyOnReturn: false })) {
 				bytes += chunk.length;
 				// The server has seen a part of it.
-				if (bytes > bodyBytes) throw tooLarge(bodyBytes, 'unknown');
+				if (bodyBytes && bytes > bodyBytes.max) throw tooLarge(bodyBytes, 'bytes', 'unknown');
 				this.#restartTimer();
 				yield chunk;
 			}

@@ -1,6 +1,7 @@
 import type { IncomingHttpHeaders, IncomingMessage, ServerResponse } from 'node:http';
 import { isFlotillaError } from 'flotilla';
 import type { HeaderFields } from '../header-filter.ts';
+import type { Bound } from '../rejections.ts';
 
 /** The head of a request to an upstream server. */
 export interface ForwardedRequest {
@@ -20,7 +21,7 @@ export interface Forwarding {
 	/** The body, if all of it has been read. Otherwise it is streamed from `request`. */
 	readonly body?: Buffer | undefined;
 	/** The largest streamed body. Unlimited by default. */
-	readonly bodyBytes?: number;
+	readonly bodyBytes?: Bound;
 	/** Passes on the chunks of a streamed body, and may observe them. */
 	readonly tap?: ((chunks: AsyncIterable<Buffer>) => AsyncIterable<Buffer>) | undefined;
 	/** The servers that can take the request, such as `http://10.0.0.9:3000`. At least one. */

@@ -12,7 +12,10 @@ import { type DiscoveryRequest, Subscriptions } from './subscriptions.ts';
 export const adsPath =
 	'/envoy.service.discovery.v3.AggregatedDiscoveryService/StreamAggregatedResources';
 
-const REQUEST_SIZE = { entries: 4 * meshLimits.services, depth: 3 };
+const REQUEST_SIZE = {
+	entries: { max: 4 * meshLimits.services, setBy: 'a mesh needs no more' },
+	depth: 3,
+};
 
 /**
  * Serves the snapshot of a member as xDS v3, on a Unix socket. Many gRPC clients speak xDS only in clear text, so it must

@@ -210,7 +210,7 @@ export interface LimitsConfig {
 	readonly peerTimeoutMs?: number | undefined;
 	/** How long idempotency records of commands and of delivered events are kept. Retries and redeliveries rely on 7 days, so it can only be raised. Must be an integer from 604800000 to 31622400000. Default: `604800000`. Variable: `FLOTILLA_LIMITS_IDEMPOTENCY_RETENTION_MS`. */
 	readonly idempotencyRetentionMs?: number | undefined;
-	/** Rows that one `t.all` returns; more fail with `FLOTILLA_ROW_COUNT`. Must be an integer from 10 to 10000000. Default: `10000`. Variable: `FLOTILLA_LIMITS_ROWS_PER_QUERY`. */
+	/** Rows that one `t.all` returns; more fail with `FLOTILLA_ROW_COUNT`. Must be an integer from 10 to 10000000. Default: `100000`. Variable: `FLOTILLA_LIMITS_ROWS_PER_QUERY`. */
 	readonly rowsPerQuery?: number | undefined;
 	/** Transactions that wait for one database, and separately its reads; further ones fail with `FLOTILLA_OVERLOADED`. Must be an integer from 100 to 1000000. Default: `10000`. Variable: `FLOTILLA_LIMITS_QUEUED_TRANSACTIONS`. */
 	readonly queuedTransactions?: number | undefined;
@@ -230,7 +230,7 @@ export interface LimitsConfig {
 	readonly healthCheckTimeoutMs?: number | undefined;
 	/** Size of the data of a new event, as JSON. Stored events stay readable after it is lowered. Must be an integer from 1024 to 2000000. Default: `1048576`. Variable: `FLOTILLA_LIMITS_EVENT_LENGTH`. */
 	readonly eventLength?: number | undefined;
-	/** Events that one transaction emits. Must be an integer from 128 to 100000. Default: `1000`. Variable: `FLOTILLA_LIMITS_EVENTS_PER_TRANSACTION`. */
+	/** Events that one transaction emits. Must be an integer from 128 to 1000000. Default: `100000`. Variable: `FLOTILLA_LIMITS_EVENTS_PER_TRANSACTION`. */
 	readonly eventsPerTransaction?: number | undefined;
 	/** Concurrent deliveries from one service to one subscriber, each for another ordering key. The process of the emitting service applies it. Must be an integer from 1 to 1024. Default: `64`. Variable: `FLOTILLA_LIMITS_SUBSCRIBER_CONCURRENCY`. */
 	readonly subscriberConcurrency?: number | undefined;
@@ -242,10 +242,12 @@ export interface LimitsConfig {
 	readonly eventRetentionMs?: number | undefined;
 	/** How long the log keeps unread events for a reader that is not running. Daily warnings are logged before they are deleted. Must be an integer from 172800000 to Infinity. Default: `2592000000`. Variable: `FLOTILLA_LIMITS_INACTIVE_READER_RETENTION_MS`. */
 	readonly inactiveReaderRetentionMs?: number | undefined;
-	/** Size of the input of a new job, as JSON. Must be an integer from 1024 to 4194304. Default: `1048576`. Variable: `FLOTILLA_LIMITS_JOB_INPUT_LENGTH`. */
+	/** Size of the input of a new job, as JSON. Must be an integer from 1024 to 5500000. Default: `5500000`. Variable: `FLOTILLA_LIMITS_JOB_INPUT_LENGTH`. */
 	readonly jobInputLength?: number | undefined;
-	/** Jobs that one transaction enqueues. Must be an integer from 1 to 100000. Default: `1000`. Variable: `FLOTILLA_LIMITS_JOBS_PER_TRANSACTION`. */
+	/** Jobs that one transaction enqueues. Must be an integer from 1 to 1000000. Default: `200000`. Variable: `FLOTILLA_LIMITS_JOBS_PER_TRANSACTION`. */
 	readonly jobsPerTransaction?: number | undefined;
+	/** Time after the start or the last heartbeat of a job at which it is aborted and retried, at least `callTimeoutMs`. `timeoutMs` of its command overrides it. The process of that command applies it. Must be an integer from 100 to 86400000. Default: `900000`. Variable: `FLOTILLA_LIMITS_JOB_TIMEOUT_MS`. */
+	readonly jobTimeoutMs?: number | undefined;
 	/** Jobs that one instance of a service runs concurrently. One command may use half of them, unless its lane sets another number. A command that runs no job may always start one. Must be an integer from 1 to 1024. Default: `64`. Variable: `FLOTILLA_LIMITS_JOB_CONCURRENCY`. */
 	readonly jobConcurrency?: number | undefined;
 	/** Slots beyond `jobConcurrency` that only jobs with `priority: 'normal'` may use. Must be an integer from 0 to 1024. Default: `16`. Variable: `FLOTILLA_LIMITS_URGENT_JOB_RESERVE`. */
@@ -260,7 +262,7 @@ export interface LimitsConfig {
 	readonly pendingJobs?: number | undefined;
 	/** How long a job is kept after its command rejected it with a declared error. Must be an integer from 60000 to 31622400000. Default: `604800000`. Variable: `FLOTILLA_LIMITS_REJECTED_JOB_RETENTION_MS`. */
 	readonly rejectedJobRetentionMs?: number | undefined;
-	/** Size of the input of a new saga, as JSON. Must be an integer from 1024 to 4194304. Default: `1048576`. Variable: `FLOTILLA_LIMITS_SAGA_INPUT_LENGTH`. */
+	/** Size of the input of a new saga, as JSON. Must be an integer from 1024 to 5500000. Default: `5500000`. Variable: `FLOTILLA_LIMITS_SAGA_INPUT_LENGTH`. */
 	readonly sagaInputLength?: number | undefined;
 	/** Size of the result of a step, and of the data of a signal, as JSON. Must be an integer from 1024 to 4194304. Default: `262144`. Variable: `FLOTILLA_LIMITS_SAGA_VALUE_LENGTH`. */
 	readonly sagaValueLength?: number | undefined;
@@ -306,9 +308,11 @@ export interface LimitsConfig {
 	readonly sessionsPerUser?: number | undefined;
 	/** Age at which the key that signs access tokens is replaced. Must be an integer from 172800000 to 31622400000. Default: `2592000000`. Variable: `FLOTILLA_LIMITS_SIGNING_KEY_ROTATION_MS`. */
 	readonly signingKeyRotationMs?: number | undefined;
-	/** Bytes of a body, where the schema of the operation has no smaller bound; a larger one gets 413. Must be an integer from 1024 to 67108864. Default: `1048576`. Variable: `FLOTILLA_LIMITS_BODY_BYTES`. */
+	/** Bytes of a body, where the schema of the operation has no smaller bound; a larger one gets 413. Must be an integer from 1024 to 67108864. Default: `8388608`. Variable: `FLOTILLA_LIMITS_BODY_BYTES`. */
 	readonly bodyBytes?: number | undefined;
-	/** Bytes of a gRPC request, before and after decompression; a larger one gets RESOURCE_EXHAUSTED. Must be an integer from 1024 to 67108864. Default: `4194304`. Variable: `FLOTILLA_LIMITS_GRPC_MESSAGE_BYTES`. */
+	/** The same for a request without credentials, at most `bodyBytes`. If you set only `bodyBytes`, it applies to guests too. Must be an integer from 1024 to 67108864. Default: `1048576`. Variable: `FLOTILLA_LIMITS_GUEST_BODY_BYTES`. */
+	readonly guestBodyBytes?: number | undefined;
+	/** Bytes of a gRPC request, before and after decompression; a larger one gets RESOURCE_EXHAUSTED. Must be an integer from 1024 to 67108864. Default: `8388608`. Variable: `FLOTILLA_LIMITS_GRPC_MESSAGE_BYTES`. */
 	readonly grpcMessageBytes?: number | undefined;
 	/** Budget for the bodies of requests in flight. Beyond its share, the slowest requests of a client get 503. Must be an integer from 1024 to 4294967296. Default: `67108864`. Variable: `FLOTILLA_LIMITS_BODIES_BYTES`. */
 	readonly bodiesBytes?: number | undefined;
@@ -318,8 +322,10 @@ export interface LimitsConfig {
 	readonly headerBytes?: number | undefined;
 	/** Characters of a query string; a longer one gets 414. Must be an integer from 128 to 65536. Default: `8192`. Variable: `FLOTILLA_LIMITS_QUERY_LENGTH`. */
 	readonly queryLength?: number | undefined;
-	/** Fields of objects and items of arrays in a body, where the schema of the operation has no smaller bound, and unknown fields in a gRPC request; more get 400. Must be an integer from 100 to 10000000. Default: `10000`. Variable: `FLOTILLA_LIMITS_JSON_ENTRIES`. */
+	/** Fields of objects and items of arrays in a body, where the schema of the operation has no smaller bound, and unknown fields in a gRPC request; more get 413. Must be an integer from 100 to 10000000. Default: `1000000`. Variable: `FLOTILLA_LIMITS_JSON_ENTRIES`. */
 	readonly jsonEntries?: number | undefined;
+	/** The same for a request without credentials, at most `jsonEntries`. If you set only `jsonEntries`, it applies to guests too. Must be an integer from 100 to 10000000. Default: `100000`. Variable: `FLOTILLA_LIMITS_GUEST_JSON_ENTRIES`. */
+	readonly guestJsonEntries?: number | undefined;
 	/** Nesting depth of objects and arrays in a body, where the schema of the operation has no smaller bound; a deeper one gets 400. Must be an integer from 2 to 200. Default: `100`. Variable: `FLOTILLA_LIMITS_JSON_DEPTH`. */
 	readonly jsonDepth?: number | undefined;
 	/** The cost of one GraphQL request, in which a value counts 1 and an operation 200; the rest of a more expensive one fails. Must be an integer from 1000 to 100000000. Default: `100000`. Variable: `FLOTILLA_LIMITS_GRAPHQL_COST`. */

@@ -20,7 +20,7 @@ export interface Reader {
 	one<S extends Schema>(schema: S): SqlTag<OutputOf<S>>;
 	/** Returns the first row; `undefined` if there is none. */
 	first<S extends Schema>(schema: S): SqlTag<OutputOf<S> | undefined>;
-	/** Returns all rows, at most the limit `rowsPerQuery` (10_000 by default). */
+	/** Returns all rows, at most the limit `rowsPerQuery` (100_000 by default). */
 	all<S extends Schema>(schema: S): SqlTag<OutputOf<S>[]>;
 	/**
 	 * Returns any number of rows in pages, through a cursor of PostgreSQL. The loop is a part of the transaction, so it may

@@ -100,7 +100,7 @@ test('a rejected change appends nothing, even if its transaction commits', async
 		],
 		[() => [ofLength(defaultLimits.eventLength + 1)], /limit 'eventLength'/],
 		[move(-1), /state of account\/a is invalid: \/balance/],
-		[move(1, defaultLimits.eventsPerTransaction + 1), /1000 events already/],
+		[move(1, defaultLimits.eventsPerTransaction + 1), /100000 events already/],
 		[() => [{ moved: { by: '1' } }], /\/by/],
 		[() => [{ moved: { by: 1 }, closed: { id: 'a' } }], /exactly one of: moved, named/],
 		[async () => [], /without awaiting/],

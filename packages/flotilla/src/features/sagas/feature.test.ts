@@ -371,7 +371,7 @@ test('an input that is too long begins no saga', async () => {
 	const book = (length: number) => world.during(world.trips().book({ id: 'x'.repeat(length) }));
 	assert.deepEqual(await book(defaultLimits.sagaInputLength - 9), { text: 'x' });
 	await assert.rejects(book(defaultLimits.sagaInputLength - 8), {
-		message: /more than 1048576 \(limit 'sagaInputLength'\)/,
+		message: /more than 5500000 \(limit 'sagaInputLength'\)/,
 	});
 });
 

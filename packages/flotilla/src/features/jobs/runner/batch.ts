@@ -51,6 +51,8 @@ export class JobBatch {
 	readonly cancelJob: Readonly<Record<string, Readonly<Record<string, Cancel>>>>;
 	readonly #parts: JobBatchParts;
 	#jobs: NewJob[] = [];
+	/** Every job key that was collected, so that most cancellations need no search. */
+	#jobKeys: Set<string> | undefined;
 	#closed = false;
 
 	constructor(parts: JobBatchParts) {
@@ -81,9 +83,11 @@ export class JobBatch {
 
 	/** Returns a function that restores the jobs that are collected now. */
 	mark(): () => void {
-		const jobs = [...this.#jobs];
+		// The list only grows: a cancellation makes a new one.
+		const [jobs, { length }] = [this.#jobs, this.#jobs];
 		return () => {
-			this.#jobs = [...jobs];
+			jobs.length = length;
+			this.#jobs = jobs;
 		};
 	}
 
@@ -103,7 +107,8 @@ export class JobBatch {
 			options.tenant ?? this.#parts.context.principal?.tenant,
 			key,
 		);
-		const isCollected = this.#jobs.some((job) => job.jobKey === jobKey);
+		const isCollected =
+			this.#jobKeys?.has(jobKey) === true && this.#jobs.some((job) => job.jobKey === jobKey);
 		if (isCollected) this.#jobs = this.#jobs.filter((job) => job.jobKey !== jobKey);
 		return reported(
 			this.#parts
@@ -127,7 +132,11 @@ export class JobBatch {
 			const reason = `its transaction has ${limits.jobsPerTransaction} jobs already (limit 'jobsPerTransaction')`;
 			throw rejection('FLOTILLA_INPUT_INVALID', command, reason);
 		}
-		this.#jobs.push(jobOf(command, input, options, this.#parts));
+		const job = jobOf(command, input, options, this.#parts);
+		this.#jobs.push(job);
+		if (job.jobKey === undefined) return;
+		this.#jobKeys ??= new Set();
+		this.#jobKeys.add(job.jobKey);
 	}
 }
 

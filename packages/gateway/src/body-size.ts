@@ -48,15 +48,15 @@ export function largestBody(
 	limits: GatewayLimits,
 ): BySender<BodyBounds> {
 	const needed = json === undefined ? nothing : sizeOf(json, json, new Map());
-	const within = (measure: keyof BodySize, limit: keyof GatewayLimits): Bound =>
-		tighter(boundOf(limits, limit), {
+	const within = (measure: keyof BodySize, limit: Bound): Bound =>
+		tighter(limit, {
 			max: needed[measure] + spare[measure],
 			setBy: 'the schema of its input allows no more',
 		});
 	const known = {
-		bytes: within('bytes', 'bodyBytes'),
-		entries: within('entries', 'jsonEntries'),
-		depth: within('depth', 'jsonDepth'),
+		bytes: within('bytes', boundOf(limits, 'bodyBytes')),
+		entries: within('entries', boundOf(limits, 'jsonEntries')),
+		depth: within('depth', boundOf(limits, 'jsonDepth')),
 	};
 	const bytes = tighter(known.bytes, boundOf(limits, 'guestBodyBytes'));
 	const entries = tighter(known.entries, boundOf(limits, 'guestJsonEntries'));

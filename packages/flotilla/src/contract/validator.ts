@@ -32,7 +32,7 @@ export function leftAfter(value: unknown, before: number): number {
 	if (typeof value !== 'object' || value === null || ArrayBuffer.isView(value)) return left;
 	for (const inner of Array.isArray(value) ? value : Object.values(value)) {
 		if (left <= 0) break;
-		left = leftAfter(inner, left);
+		left = typeof inner === 'object' ? leftAfter(inner, left) : left - 1;
 	}
 	return left;
 }

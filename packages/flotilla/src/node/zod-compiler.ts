@@ -7,13 +7,14 @@ import { innerSchemasOf, type ZodSchema } from '../contract/zod-schema.ts';
 /** The validator of a schema that has seen many values; `undefined` if that is its own. */
 export function busyValidatorOf(schema: Schema): Validate | undefined {
 	const validate = withBoundedIssues(schema);
-	return validate && (compileZod(schema, validate) ?? validate);
+	return compileZod(schema, validate) ?? validate;
 }
 
 /** Each missing field is an issue of some hundred bytes, so those of a long list of empty objects would exhaust the memory. */
 function withBoundedIssues(schema: Schema): Validate | undefined {
 	const { validate } = schema['~standard'];
 	if (!hasOriginalValidator(schema) || !isOfOurVersion(schema as zod.$ZodType)) return undefined;
+	if (!mayBeLarge(schema)) return undefined;
 	const parsed = ({ data, error }: zod.util.SafeParseResult<unknown>) =>
 		error === undefined ? { value: data } : { issues: error.issues };
 	const early = { abortEarly: true } as zod.ParseContext<zod.$ZodIssue>;
@@ -26,6 +27,19 @@ function withBoundedIssues(schema: Schema): Validate | undefined {
 			return zod.safeParseAsync(schema as zod.$ZodType, value, early).then(parsed);
 		}
 	};
+}
+
+/** Whether it may validate any number of values. An unknown kind counts as one that may. */
+function mayBeLarge(schema: Schema): boolean {
+	const parts = new Set<unknown>([schema]);
+	for (const part of parts) {
+		const def = (part as Partial<zod.$ZodType>)._zod?.def;
+		if (def === undefined || (!pureTypes.has(def.type) && def.type !== 'transform')) return true;
+		if (def.type === 'array' || def.type === 'record' || def.type === 'tuple') return true;
+		if ('catchall' in def && def.catchall !== undefined) return true;
+		for (const inner of innerSchemasOf(part as ZodSchema)) parts.add(inner);
+	}
+	return false;
 }
 
 /**

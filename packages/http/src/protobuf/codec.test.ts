@@ -126,12 +126,22 @@ test('every decoder rejects broken bytes', () => {
 test('a decoder accepts a message at each limit, and none beyond it', () => {
 	for (const [limit, max, value, message] of [
 		['depth', 3, { any: [[]] }, /2 levels/],
-		['entries', 4, { numbers: [1, 2], flags: { a: true, b: true } }, /too many/],
+		[
+			'entries',
+			4,
+			{ numbers: [1, 2], flags: { a: true, b: true } },
+			/more than 3 fields and items/,
+		],
 		['messages', 2, { inner: {} }, /1 messages/],
 	] as const) {
 		const bytes = encodeMessage(sample, value);
-		decodeMessage(sample, bytes, { ...strict, [limit]: max });
-		assert.throws(() => decodeMessage(sample, bytes, { ...strict, [limit]: max - 1 }), message);
+		const bound = (most: number) =>
+			limit === 'entries' ? { max: most, setBy: 'this test' } : most;
+		decodeMessage(sample, bytes, { ...strict, [limit]: bound(max) });
+		assert.throws(
+			() => decodeMessage(sample, bytes, { ...strict, [limit]: bound(max - 1) }),
+			message,
+		);
 	}
 });
 

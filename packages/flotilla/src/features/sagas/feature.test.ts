@@ -572,7 +572,7 @@ test('an error that does not match its contract fails the saga instead of runnin
 		throw of.errors.declined({ id: 7 as never });
 	});
 	const result = world.trips().book({ id: 'ada' }, { timeoutMs: 600_000 });
-	await assert.rejects(world.during(result, 100), { code: 'FLOTILLA_DEADLINE_EXCEEDED' });
+	await assert.rejects(world.during(result, 100), { code: 'FLOTILLA_SAGA_FAILED' });
 	assert.equal(attempts, stepAttempts);
 });
 

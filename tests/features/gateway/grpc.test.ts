@@ -118,7 +118,8 @@ before(async () => {
 	fleet = opened.use(await run(app('kinds', [probe]), { dataDir }));
 	const principal = { subject: 'ada', issuer: 'test', scopes: ['user'] };
 	const auth = bearerToken({ token: 'the-token-of-ada-0123456789', principal });
-	server = opened.use(await gateway(fleet, { port: 0, docs: false, grpc: true, auth }));
+	const limits = { grpcMessageBytes: 4 * 2 ** 20, jsonEntries: 10_000 };
+	server = opened.use(await gateway(fleet, { port: 0, docs: false, grpc: true, auth, limits }));
 	client = opened.use(await ReflectingClient.open(server.url, [SERVICE]));
 });
 after(() => opened.disposeAsync());
@@ -259,7 +260,7 @@ test('a newer client may send fields that the gateway does not know, also beyond
 	for (const [unknown, status] of [
 		[large, undefined],
 		[numbers(10_000), undefined],
-		[numbers(10_001), '3'],
+		[numbers(10_001), '8'],
 	] as const) {
 		const headers = await headersOf('Add', framed(Buffer.concat([unknown, Buffer.from(by)])));
 		assert.equal(headers['grpc-status'], status);
@@ -335,7 +336,7 @@ test('a call whose request is late or cancelled never runs, and its stream ends'
 	assert.equal(sum, before);
 });
 
-test('messages have up to 4 MiB, also many at once', async () => {
+test('messages have up to `grpcMessageBytes`, also many at once', async () => {
 	// The tag and the length of the field take five bytes.
 	const text = 'x'.repeat(4 * 2 ** 20 - 5);
 	const keep = async () => {
@@ -357,7 +358,7 @@ test('a map may have as many entries as an object of JSON', async () => {
 			any: Object.fromEntries(Array.from({ length }, (_, key) => [key, 0])),
 		});
 	await keep(9_999);
-	await assert.rejects(keep(10_000), rejected(3, /too many/));
+	await assert.rejects(keep(10_000), rejected(8, /limit 'jsonEntries'/));
 });
 
 test('an error fits the 8 KiB of metadata that clients take', async () => {

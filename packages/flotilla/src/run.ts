@@ -9,5 +9,5 @@ export { fileRegistry } from './node/file-registry.ts';
 export type { CallOrigin, Fleet, Health } from './run/fleet.ts';
 export { main } from './run/main.ts';
 export { run } from './run/run.ts';
-export type { RunOptions } from './run/run-options.ts';
+export type { RunOptions, ShardOptions } from './run/run-options.ts';
 export type { PeerAddress, Peers, TransportOptions } from './transport/discovery/peers.ts';

@@ -5,6 +5,7 @@ import type { Host } from '../host/host.ts';
 import type { Limits } from '../limits.ts';
 import type { ClientConnection } from '../transport/client-connection.ts';
 import type { CalledService } from '../transport/discovery/called-service.ts';
+import type { Instances } from '../transport/discovery/instances.ts';
 import type { Target } from '../transport/discovery/target.ts';
 import { type CallEnd, isImpatience } from '../transport/resilience/circuit-breaker.ts';
 import { checksPerTimeout, type Liveness } from '../transport/stall-watch.ts';
@@ -37,6 +38,7 @@ export interface RemoteOperation<T> {
 	readonly limits: Limits;
 	readonly deadlines: Deadlines;
 	readonly service: CalledService;
+	readonly instances: Pick<Instances, 'service' | 'routes'>;
 	readonly send: SendAttempt<T>;
 }
 

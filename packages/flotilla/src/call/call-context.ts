@@ -73,6 +73,8 @@ export interface InvokeOptions {
 		readonly priority: Priority | undefined;
 		readonly branch?: Branch | undefined;
 		readonly isQueued?: boolean;
+		/** For a job that a sharded service has sent to itself: whether it belongs on the shard of this process. */
+		readonly isOfThisShard?: boolean;
 		readonly isAccepted?: boolean | undefined;
 	};
 }
@@ -90,6 +92,7 @@ export class CallContext implements Context {
 	hasEnteredDatabase = false;
 	/** Whether its caller is in another process, or is a queue. */
 	readonly isIncoming: boolean;
+	readonly isShardWide: boolean;
 	/** The address of the client whose request causes the call, if it came through a gateway. */
 	readonly clientAddress: string | undefined;
 	/** How often an operator has retried the failed work that causes the call. Each time permits one more request that is in doubt. */
@@ -150,6 +153,7 @@ export class CallContext implements Context {
 			parts.supervisor !== undefined ||
 			parts.journaledAs !== undefined;
 		this.isIncoming = parts.isIncoming === true;
+		this.isShardWide = parts.isShardWide === true;
 		this.clientAddress = above.clientAddress;
 		this.operatorRetries = above.operatorRetries ?? 0;
 		this.principal = parts.principal;
@@ -290,6 +294,7 @@ export interface CallContextParts {
 	/** The priority of a call from another instance. */
 	readonly priority: Priority | undefined;
 	readonly isIncoming?: boolean;
+	readonly isShardWide?: boolean;
 	/** For a call without a parent in this process. */
 	readonly isAccepted?: boolean | undefined;
 	readonly clientAddress?: string | undefined;

@@ -36,6 +36,8 @@ export interface CallPipelineParts {
 	readonly mesh?: Mesh | undefined;
 	/** Absent in a process with neither a transport nor a database, where no call could wait. */
 	readonly admission?: CallAdmission | undefined;
+	/** The names of the services that are sharded. */
+	readonly sharded?: readonly string[];
 }
 
 /**
@@ -51,6 +53,7 @@ export class CallPipeline implements CallOwner {
 	readonly #telemetry: Telemetry;
 	readonly #deadlines: Deadlines;
 	readonly #supervised: SupervisedCalls;
+	readonly #sharded: readonly string[];
 	readonly #operations = new Map<string, Registered>();
 	#remote: ((operation: Operation) => LocalOperation) | undefined;
 	#inFlight = 0;
@@ -60,7 +63,8 @@ export class CallPipeline implements CallOwner {
 	#closing: Promise<void> | undefined;
 	#idle: (() => void) | undefined;
 
-	constructor({ host, telemetry, limits, mesh, admission }: CallPipelineParts) {
+	constructor({ host, telemetry, limits, mesh, admission, sharded = [] }: CallPipelineParts) {
+		this.#sharded = sharded;
 		this.limits = limits;
 		this.mesh = mesh;
 		this.admission = admission;
@@ -101,17 +105,31 @@ export class CallPipeline implements CallOwner {
 		local: LocalOperation & Pick<Registered, 'isExternalApi'>,
 		isRemote: boolean,
 	): Registered {
-		const { operation, run, isForwarding } = local;
-		const activities = new CallActivities(this.#telemetry, operation, isRemote);
-		const runSupervised: Registered['runSupervised'] =
-			isRemote || isForwarding ? run : (input, call) => this.#supervised.run(run, input, call);
-		const registered = { ...local, activities, isRemote, runSupervised };
+		const { operation } = local;
+		const isRouted = !isRemote && this.#sharded.includes(operation.service);
+		const remote = isRouted ? this.#remote?.(operation) : undefined;
+		const routed = remote && this.#registered(remote, true);
+		const registered = { ...this.#registered(local, isRemote), routed };
 		this.#operations.set(operation.address, registered);
 		return registered;
 	}
 
-	#targetOf(operation: Operation): Registered | undefined {
+	#registered(local: LocalOperation, isRemote: boolean): Registered {
+		const { operation, run, isForwarding } = local;
+		const activities = new CallActivities(this.#telemetry, operation, isRemote);
+		const runSupervised: Registered['runSupervised'] =
+			isRemote || isForwarding ? run : (input, call) => this.#supervised.run(run, input, call);
+		return { ...local, activities, isRemote, runSupervised };
+	}
+
+	#targetOf(
+		operation: Operation,
+		parent: Context | undefined,
+		options: InvokeOptions | undefined,
+	): Registered | undefined {
 		const known = this.#operations.get(operation.address);
+		if (known?.routed !== undefined && !isOnItsShard(operation, parent, options))
+			return known.routed;
 		if (known !== undefined || this.#remote === undefined) return known;
 		return this.#register(this.#remote(operation), true);
 	}
@@ -134,7 +152,7 @@ export class CallPipeline implements CallOwner {
 		input: unknown,
 		options: InvokeOptions | undefined,
 	): Promise<unknown> {
-		const target = this.#targetOf(operation);
+		const target = this.#targetOf(operation, parent, options);
 		const startMs = this.#host.clock.monotonicMs();
 		const sent = new SentInput(input, options?.schemaVersion ?? schemaVersionOf(operation));
 		const inner = innerCommandOf(operation, parent, input, options);
@@ -168,7 +186,7 @@ export class CallPipeline implements CallOwner {
 		options: InvokeOptions | undefined,
 	): StreamingResult {
 		const parent = currentContext();
-		const target = this.#targetOf(operation);
+		const target = this.#targetOf(operation, parent, options);
 		const startMs = this.#host.clock.monotonicMs();
 		const opened =
 			this.#rejection(operation, target, parent) ??
@@ -314,6 +332,10 @@ export class CallPipeline implements CallOwner {
 			peer,
 			priority: options?.remote?.priority,
 			isIncoming: options?.remote !== undefined,
+			isShardWide:
+				principal?.tenant === undefined &&
+				(options?.remote?.isOfThisShard === true ||
+					(parent?.isShardWide === true && peer === operation.service)),
 			isAccepted: options?.remote?.isAccepted,
 			clientAddress: options?.clientAddress,
 			operatorRetries: options?.operatorRetries,
@@ -415,6 +437,17 @@ export class CallPipeline implements CallOwner {
 	#signalIdle(): void {
 		if (this.#inFlight + this.#streams === 0) this.#idle?.();
 	}
+}
+
+/** Whether a call of a sharded service was routed here, or comes from that service's own work on this shard. */
+function isOnItsShard(
+	{ service }: Operation,
+	parent: Context | undefined,
+	options: InvokeOptions | undefined,
+): boolean {
+	const remote = options?.remote;
+	if (remote === undefined) return parent instanceof CallContext && parent.service === service;
+	return remote.isQueued !== true || remote.isOfThisShard === true;
 }
 
 /** Checks the mesh's rules before each item, so that a stream ends when its caller loses permission. */

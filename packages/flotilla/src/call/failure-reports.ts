@@ -14,7 +14,7 @@ const bugs: ReadonlySet<string> = new Set<ErrorCode>([
 ]);
 
 export function logLevelOf(error: DeclaredError | FlotillaError): LogLevel {
-	if (isAdmissionRejection(error)) return 'debug';
+	if (isAdmissionRejection(error) || error.code === 'FLOTILLA_WRONG_SHARD') return 'debug';
 	if (isDeclaredError(error) || error.code === 'FLOTILLA_CANCELLED') return 'info';
 	return bugs.has(error.code) ? 'error' : 'warn';
 }

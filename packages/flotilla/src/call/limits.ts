@@ -10,4 +10,8 @@ export const callLimits = {
 	progressLength: 4_096,
 	/** Shortest interval at which the progress of a job is sent to its queue, and at which it is stored there. */
 	progressIntervalMs: 1_000,
+	/** Longest interval at which a call asks again while its tenant is moving. */
+	pausedRetryMs: 250,
+	/** Share of `callsInFlight` that may wait for a tenant that is moving; further calls fail with `FLOTILLA_WRONG_SHARD`. */
+	pausedCallsShare: 0.25,
 } as const;

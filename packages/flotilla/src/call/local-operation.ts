@@ -20,6 +20,8 @@ export interface Registered extends LocalOperation {
 	readonly activities: CallActivities;
 	/** Whether it runs in another process; `run` then sends the call there. */
 	readonly isRemote: boolean;
+	/** For a sharded service in a fleet: sends a call to the shard of its tenant, which may be this one. */
+	readonly routed?: Registered | undefined;
 	/** Whether its callee is no service, and so has no records. */
 	readonly isExternalApi?: boolean;
 	/** Replaces `run` for a call with a `Supervisor`. */

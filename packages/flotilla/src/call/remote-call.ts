@@ -31,7 +31,7 @@ export function remoteHandler(
 	operation: Operation,
 ): (input: never, call: CallContext) => unknown {
 	const service = instances.service(`${operation.service}@${operation.version}`);
-	const parts = { host, limits: instances.limits, deadlines, service };
+	const parts = { host, limits: instances.limits, deadlines, service, instances };
 	const single = { ...parts, send: sendCall };
 	const streaming = { ...parts, send: openStream };
 	if (!operation.streaming) return (_input, call) => untilResponse(single, call);

@@ -1,11 +1,14 @@
 import { traitsOf } from '../context/identity.ts';
 import type { Operation } from '../contract/compile-operations.ts';
 import { FlotillaError, isFlotillaError } from '../errors/flotilla-error.ts';
+import { type Redirect, redirectIn } from '../errors/wrong-shard.ts';
 import { backoffMs } from '../host/backoff.ts';
+import { onShard } from '../host/registry.ts';
 import type { Limits } from '../limits.ts';
 import type { CalledService } from '../transport/discovery/called-service.ts';
 import type { Target } from '../transport/discovery/target.ts';
 import { bareMessage } from '../transport/error-body.ts';
+import { transportLimits } from '../transport/limits.ts';
 import { Attempt, type AttemptOwner, type RemoteOperation } from './attempt.ts';
 import type { CallContext } from './call-context.ts';
 import type { Expiring } from './deadlines.ts';
@@ -41,13 +44,15 @@ class Attempts<T> implements AttemptOwner<T>, Expiring {
 	slot = -1;
 	after: Expiring | undefined = undefined;
 	before: Expiring | undefined = undefined;
-	readonly remote: RemoteOperation<T>;
+	/** For a sharded service, it has the instances of one shard. */
+	remote: RemoteOperation<T>;
 	readonly call: CallContext;
 	readonly #resolve: (response: T) => void;
 	readonly #reject: (error: unknown) => void;
 	/** The first attempt or the latest retry, and its hedges. */
 	#parallel: readonly Attempt<T>[] = none;
 	#failed: readonly Failed[] = none;
+	#redirects = 0;
 	#isInBulkhead = false;
 	#releaseShare: (() => void) | undefined;
 
@@ -61,6 +66,17 @@ class Attempts<T> implements AttemptOwner<T>, Expiring {
 		this.call = call;
 		this.#resolve = resolve;
 		this.#reject = reject;
+		if (remote.instances.routes.isUsed)
+			this.#turnTo(remote.instances.routes.nameFor(this.#calledName, call.principal?.tenant));
+	}
+
+	get #calledName(): string {
+		return `${this.call.operation.service}@${this.call.operation.version}`;
+	}
+
+	#turnTo(name: string): void {
+		const service = this.remote.instances.service(name);
+		if (service !== this.remote.service) this.remote = { ...this.remote, service };
 	}
 
 	begin(): void {
@@ -218,6 +234,7 @@ class Attempts<T> implements AttemptOwner<T>, Expiring {
 			this.#fail(error);
 			return;
 		}
+		if (this.#findsShard(target, error)) return;
 		const failed = [...this.#failed, { target, error }];
 		this.#failed = failed;
 		for (const attempt of this.#parallel) attempt.abandon();
@@ -239,6 +256,68 @@ class Attempts<T> implements AttemptOwner<T>, Expiring {
 		void sleep(host.clock, waitMs, call.cancellation).then(() =>
 			this.#choose(this.#nowMs(), avoid),
 		);
+	}
+
+	/** Sends the call to another shard, if the error says that its tenant may be there. That is no retry. */
+	#findsShard(target: Target | undefined, error: FlotillaError): boolean {
+		const { operation, principal } = this.call;
+		const { routes } = this.remote.instances;
+		const redirect = redirectIn(error, operation.service);
+		if (redirect !== undefined) return this.#follow(redirect, { target, error });
+		const isStale =
+			target === undefined &&
+			routes.forget(operation.service, principal?.tenant) &&
+			!this.#redirects;
+		if (isStale) {
+			this.#settle();
+			this.#beginAt(this.#calledName);
+		}
+		return isStale;
+	}
+
+	/** Returns false if the call cannot wait for the end of a move. It waits outside of the bulkhead, which other tenants need. */
+	#follow(redirect: Redirect, failure: Failed): boolean {
+		const { call } = this;
+		const { host, limits, instances } = this.remote;
+		const { routes } = instances;
+		routes.learn(redirect);
+		const isPaused =
+			redirect.shard === undefined || this.#redirects >= transportLimits.shardRedirects;
+		const waitMs = backoffMs(this.#redirects + 1, retryFirstMs, callLimits.pausedRetryMs);
+		const mayWait =
+			// A job would keep its slot. Its queue retries it.
+			call.supervisor === undefined &&
+			call.cancellation.reason === undefined &&
+			waitMs < call.remainingMs &&
+			routes.pausedCalls < limits.callsInFlight * callLimits.pausedCallsShare;
+		if (isPaused && !mayWait) return false;
+		this.#redirects++;
+		this.#settle();
+		const isUncertain = this.#failed.some(({ error }) => error.effect !== 'none');
+		if (!isUncertain && failure.error.effect !== 'none') this.#failed = [...this.#failed, failure];
+		else if (!isUncertain) call.command?.adopt('none');
+		const { shard } = redirect;
+		const name = shard === undefined ? undefined : onShard(this.#calledName, shard);
+		if (!isPaused) this.#beginAt(name);
+		else {
+			routes.pausedCalls++;
+			void sleep(host.clock, waitMs, call.cancellation).then(() => {
+				routes.pausedCalls--;
+				this.#beginAt(name);
+			});
+		}
+		return true;
+	}
+
+	/** @param name Of the instances; by default the same as before. */
+	#beginAt(name: string | undefined): void {
+		this.#parallel = none;
+		if (name !== undefined) this.#turnTo(name);
+		try {
+			this.begin();
+		} catch (error) {
+			this.#fail(finalError(this.call, error as FlotillaError, this.#failed));
+		}
 	}
 
 	/** A call that an instance has shed gets one more attempt, at another instance. Waiting would help neither of them. */

@@ -16,6 +16,8 @@ export interface Context {
 	readonly principal: Principal | undefined;
 	/** In a projection, which has no principal: the tenant of the event that it applies. */
 	readonly tenant?: string | undefined;
+	/** Whether it is a schedule of a sharded service, or follows from one, and so works for all tenants of this process's shard. */
+	readonly isShardWide?: boolean;
 	/** The calling service, authenticated by the transport. */
 	readonly peer: string | undefined;
 	readonly cancellation: Cancellation;

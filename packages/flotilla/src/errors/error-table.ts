@@ -170,6 +170,24 @@ export const errorTable = {
 		remedy:
 			'Pass the option `tenant`, do the work in a job with `tenant`, or say `allTenants: true`.',
 	},
+	FLOTILLA_WRONG_SHARD: {
+		when: 'A call reached a shard that does not have its tenant. Flotilla follows the tenant, so a caller sees this only if a move outlasts its deadline.',
+		effect: 'none',
+		status: 503,
+		remedy: 'Retry later. If it lasts, run `flotilla shards list`, and finish or abort the move.',
+	},
+	FLOTILLA_CROSS_SHARD: {
+		when: 'A sharded service did something that no single shard can do, such as SQL without a tenant, or a transaction for two tenants.',
+		effect: 'none',
+		status: 500,
+		remedy: 'Do it in a job with the option `tenant`, or in a service that is not sharded.',
+	},
+	FLOTILLA_MOVE_REJECTED: {
+		when: 'A tenant cannot move to another shard now. It stays where it was.',
+		effect: 'none',
+		status: 409,
+		remedy: 'Fix the problem described in the message.',
+	},
 	FLOTILLA_IDENTITY_EXPIRED: {
 		when: 'The certificate of a process in a mesh has expired, because the control plane did not renew it.',
 		effect: 'none',

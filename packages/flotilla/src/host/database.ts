@@ -397,11 +397,14 @@ export interface Databases {
 	): Promise<void>;
 
 	/**
-	 * Returns where a server keeps the database of a service, and creates nothing. Without it, a start cannot notice that
+	 * Returns where a server keeps the database of a service, and creates nothing. Without a result, a start cannot notice that
 	 * it would ignore existing data. Rejects with `FLOTILLA_DATABASE_UNAVAILABLE`, or with `FLOTILLA_CONFIGURATION` if it
 	 * cannot serve the declaration.
 	 */
-	inspect?(name: string, declaration?: DatabaseDeclaration): Promise<DatabaseInspection>;
+	inspect?(
+		name: string,
+		declaration?: DatabaseDeclaration,
+	): Promise<DatabaseInspection | undefined>;
 
 	/**
 	 * Returns the connection limits of the servers of some services, and creates nothing. Omits servers behind a pooler.

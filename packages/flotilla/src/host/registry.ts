@@ -94,8 +94,23 @@ function both(first?: () => void, second?: () => void): () => void {
 	};
 }
 
-/** The name of a service without its major version: `orders` for `orders@1` and for `orders`. */
+/** The name of a service without its major version and its shard: `orders` for `orders@1`, `orders#2` and `orders`. */
 export function serviceName(service: string): string {
-	const end = service.indexOf('@');
+	const version = service.indexOf('@');
+	const end = version < 0 ? service.indexOf('#') : version;
 	return end < 0 ? service : service.slice(0, end);
+}
+
+/** The shard that keeps the map of a sharded service, and serves callers without a tenant. */
+export const homeShard = 1;
+
+/** Names the instances of a service that serve one shard: `orders@1#2`. Only connections know these names, registries do not. */
+export function onShard(service: string, shard: number): string {
+	return `${service}#${shard}`;
+}
+
+/** Inverts `onShard`. */
+export function withoutShard(name: string): string {
+	const end = name.indexOf('#');
+	return end < 0 ? name : name.slice(0, end);
 }

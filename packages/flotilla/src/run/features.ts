@@ -28,6 +28,7 @@ import { workSchema } from '../work/schema.ts';
  * place of an optional feature, which a service brings along. All other features start after these.
  */
 const builtIn: readonly (Feature | string)[] = [
+	'shards',
 	'crdts',
 	'byzantine',
 	feature({ name: 'lifecycle', create: (parts) => new Lifecycle(parts) }),

@@ -12,6 +12,14 @@ import type { FeatureFactory, FeatureInstance } from '../service/feature.ts';
 import type { TransportOptions } from '../transport/discovery/peers.ts';
 import type { Policy } from '../transport/discovery/policy.ts';
 
+/** A shard of the sharded services. */
+export interface ShardOptions {
+	/** Its server: `postgres({ url })`. Shard 1 has none of its own: it is on the server of `databases`. */
+	readonly databases?: Databases;
+	/** Whether it gets no new tenants, but only those that an operator moves there. Default: `false`. */
+	readonly reserved?: boolean;
+}
+
 /** Options for an app in this process. */
 export interface RunOptions {
 	/** The directory of the embedded databases. It is created if necessary, and locked while the app runs. */
@@ -56,6 +64,10 @@ export interface RunOptions {
 	readonly settings?: Readonly<Record<string, object>>;
 	/** Another database than embedded SQLite: `postgres({ url })`, or `replicated({ member, members })` from `flotilla/replication`. */
 	readonly databases?: Databases | DatabaseGroup;
+	/** The shards of the services that are `sharded`, by their numbers from 1 to 1,000. Default: only shard 1. */
+	readonly shards?: Readonly<Record<number, ShardOptions>>;
+	/** The shard that this process serves of its sharded services. Default: 1. */
+	readonly shard?: number;
 	/** The broker of the connectors of the app, such as `nats({ servers })`. Without one they wait, and warn. */
 	readonly broker?: Broker;
 	/** A server for locks and elections, such as `etcd({ endpoints })`. By default, each service keeps them in its database. */
@@ -116,6 +128,8 @@ const runOptions: OptionNames<RunOptions> = {
 	middleware: true,
 	settings: true,
 	databases: true,
+	shards: true,
+	shard: true,
 	broker: true,
 	lockStore: true,
 	operations: true,

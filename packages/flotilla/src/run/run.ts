@@ -27,6 +27,7 @@ import { checkOptionNames, type RunOptions } from './run-options.ts';
 import { RunningFleet } from './running-fleet.ts';
 import type { SecretFiles } from './secret-files.ts';
 import { readSettings } from './service-settings.ts';
+import { checkShards, onOwnShard, ownShardOf } from './shard-options.ts';
 import { startChecks } from './start-checks.ts';
 import { Storage } from './storage.ts';
 import { warnOfUnusedFeatures } from './unused-features.ts';
@@ -49,15 +50,16 @@ export async function run(app: App, options: RunOptions): Promise<Fleet> {
 
 async function start(
 	app: App,
-	options: RunOptions,
+	given: RunOptions,
 	host: Host,
 	goal: 'assembled' | 'running' = 'running',
 ): Promise<Fleet> {
 	const { services, settings, rerunShare, limits, secretFiles, ...modules } = await checked(
 		app,
-		options,
+		given,
 		host,
 	);
+	const options = onOwnShard(given, services);
 	const { networking, migrating, admitting, external } = modules;
 	// Code takes no time in a simulation.
 	if (host.clock.idleMs !== undefined && usesZod(app))
@@ -125,6 +127,7 @@ async function start(
 			observers: observersOf(options, secretFiles),
 			lockStore: options.lockStore,
 			lanes: options.lanes,
+			shard: ownShardOf(options),
 			codeVersion: options.codeVersion,
 			otherDirectories: storage.otherDirectories,
 			app,
@@ -221,6 +224,7 @@ async function checked(app: App, options: Omit<RunOptions, 'dataDir'>, host: Hos
 	const limits = resolveLimits(options.limits);
 	const services = servedServices(app, options);
 	if (options.transport === undefined) checkNeeds(app, services);
+	checkShards(options, app.services);
 	const isGroup = isDatabaseGroup(options.databases);
 	if (isGroup) rejectPostgresInGroup(services);
 	const networking =

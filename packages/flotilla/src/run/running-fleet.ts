@@ -24,7 +24,12 @@ import {
 	externalApisOf,
 } from '../service/app.ts';
 import type { GroupMember } from '../service/database-group.ts';
-import type { FeatureFactory, FeatureInstance, FeatureParts } from '../service/feature.ts';
+import type {
+	FeatureFactory,
+	FeatureInstance,
+	FeatureParts,
+	OwnShard,
+} from '../service/feature.ts';
 import { missingTransactionMembers } from '../service/feature-members.ts';
 import { startService } from '../service/running-service.ts';
 import type { Service } from '../service/service.ts';
@@ -68,6 +73,7 @@ interface RunningFleetParts {
 	readonly observers: readonly FeatureFactory[];
 	readonly lockStore: LockStore | undefined;
 	readonly lanes: FeatureParts['lanes'];
+	readonly shard: OwnShard;
 	readonly codeVersion: FeatureParts['codeVersion'];
 	/** Surrounds each call, outside of the features of the app and its services. */
 	readonly middleware: FeatureInstance['middleware'];
@@ -126,7 +132,11 @@ export class RunningFleet implements Fleet {
 		this.#databases = databases;
 		const admission = parts.admitting && new parts.admitting.CallAdmission(this);
 		this.admission = admission?.process;
-		this.#calls = new CallPipeline({ host, telemetry, limits, mesh: transport?.mesh, admission });
+		const sharded = app.services.flatMap((one) => (one.sharded ? [one.contract.name] : []));
+		const mesh = transport?.mesh;
+		// A process that does not listen is the only shard.
+		const routed = transport?.listen === undefined ? [] : sharded;
+		this.#calls = new CallPipeline({ host, telemetry, limits, mesh, admission, sharded: routed });
 		this.#registry = parts.registry;
 		this.#member = parts.member;
 		const { networking } = parts;
@@ -140,6 +150,7 @@ export class RunningFleet implements Fleet {
 				networking && { ...transport, registry, connections: networking.connections },
 			instance: transport?.instance ?? directory.instance,
 			serves: addressesServed(services),
+			sharded: { services: sharded, shard: parts.shard.number },
 		});
 		this.#health = new HealthCheck({
 			host,
@@ -164,6 +175,7 @@ export class RunningFleet implements Fleet {
 				limits,
 				lockStore,
 				lanes,
+				shard: parts.shard,
 				codeVersion,
 				directory: directory.path,
 				otherDirectories,
@@ -343,6 +355,7 @@ export class RunningFleet implements Fleet {
 			limits,
 			cipher: cipherOf(service, keys, host.crypto),
 			quarantine: this.#quarantine,
+			isSharded: service.sharded !== undefined,
 			admission: this.#calls.admission,
 		});
 		const missing = missingTransactionMembers(service);

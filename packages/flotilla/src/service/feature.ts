@@ -166,6 +166,13 @@ export interface ServedCall extends Omit<Call, 'errors'> {
 /** Creates a feature for one process. It must not use a database before `start`. */
 export type FeatureFactory = (parts: FeatureParts) => FeatureInstance;
 
+/** The shard that a process serves of its sharded services. */
+export interface OwnShard {
+	readonly number: number;
+	/** Whether it gets only the tenants that an operator moves there. */
+	readonly isReserved: boolean;
+}
+
 /** The process to which a feature belongs. */
 export interface FeatureParts {
 	readonly app: App;
@@ -186,6 +193,8 @@ export interface FeatureParts {
 	readonly codeVersion?: (() => string | undefined | Promise<string | undefined>) | undefined;
 	/** The option `lanes` of this process. */
 	readonly lanes?: Readonly<Record<string, LaneOptions>> | undefined;
+	/** Default: shard 1. */
+	readonly shard?: OwnShard | undefined;
 	/** The broker of connectors, if one is configured. */
 	readonly broker?: Broker | undefined;
 	/** The server that keeps locks, if one is configured. */

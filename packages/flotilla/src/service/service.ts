@@ -13,6 +13,7 @@ import { checkUpcasters } from './check-upcasters.ts';
 import type { Environment, Implementation } from './environment.ts';
 import type { OlderVersion } from './older-version.ts';
 import { missingFeature, optionalFeatures } from './optional-features.ts';
+import type { Sharding } from './sharding.ts';
 import type { Timing } from './timing.ts';
 import type { Needs } from './transaction.ts';
 import { checkFeatures, type Feature, type FeatureValue } from './uses.ts';
@@ -27,6 +28,7 @@ export interface Service {
 	/** The migrations of its database; `undefined` when the service has none. */
 	readonly migrations: readonly Migration[] | undefined;
 	readonly database?: DatabaseDeclaration | undefined;
+	readonly sharded?: Sharding | undefined;
 	/** The schema of its settings; `undefined` when it has none. */
 	readonly settings: Schema | undefined;
 	readonly projections?: readonly AnyProjection[] | undefined;
@@ -90,6 +92,8 @@ export interface ServiceOptions<
 	readonly migrations?: readonly Migration[];
 	/** The dialect and the schema of that database. Default: portable SQL, which runs on every engine. */
 	readonly database?: DatabaseDeclaration;
+	/** Lets its tenants live on several database servers: `byTenant()` from `flotilla/shards`. It needs a database. */
+	readonly sharded?: Sharding;
 	/** The aggregates whose events the log of this service keeps. They need a database. */
 	readonly aggregates?: readonly AnyAggregate[];
 	/**
@@ -164,6 +168,7 @@ export function service(
 		uses: featuresOf(contract.name, options),
 		migrations: options.migrations,
 		database: options.database,
+		sharded: options.sharded,
 		settings: options.settings,
 		projections: options.projections,
 		eventRetentionMs: options.eventRetentionMs,
@@ -174,7 +179,7 @@ export function service(
 
 function featuresOf(
 	name: string,
-	{ uses = [], aggregates = [], projections }: ServiceOptions<Needs>,
+	{ uses = [], aggregates = [], projections, sharded }: ServiceOptions<Needs>,
 ): readonly Feature[] {
 	checkFeatures(`\`uses\` of '${name}'`, uses);
 	const brought = [...aggregates, ...(projections ?? [])].map((value) => value?.['~feature']);
@@ -182,7 +187,11 @@ function featuresOf(
 		const message = `\`aggregates\` and \`projections\` of '${name}' must list results of aggregate() from 'flotilla/event-sourcing' and of projection() from 'flotilla/projections'.`;
 		throw new FlotillaError('FLOTILLA_SERVICE_INVALID', message);
 	}
-	const features = [...new Set([...uses, ...brought])];
+	if (sharded !== undefined && sharded?.['~flotilla'] !== 'sharding') {
+		const message = `\`sharded\` of '${name}' must be a result of byTenant() from 'flotilla/shards'.`;
+		throw new FlotillaError('FLOTILLA_SERVICE_INVALID', message);
+	}
+	const features = [...new Set([...uses, ...brought, ...(sharded ? [sharded['~feature']] : [])])];
 	// An empty list drops the tables of former projections, but has no value that could bring the feature.
 	const needed = optionalFeatures.projections;
 	if (projections !== undefined && !features.some((one) => one.name === needed.name)) {

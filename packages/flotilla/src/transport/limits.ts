@@ -51,4 +51,8 @@ export const transportLimits = {
 	ejectionMs: 5_000,
 	/** Ejected targets that a proxy tracks; beyond it, the oldest one gets requests again. */
 	ejectedTargets: 1_000,
+	/** Tenants of a sharded service whose shard a process remembers; beyond it, it forgets all, and is redirected again. */
+	routedTenants: 100_000,
+	/** Redirects between shards that a request follows at once; further ones wait as during a move. */
+	shardRedirects: 3,
 } as const;

@@ -61,7 +61,7 @@ export class CommandRunner {
 		this.deferredResults = new DeferredResults(
 			host.clock,
 			unit.database.kind !== 'embedded',
-			(key) => unit.find(key),
+			(key) => unit.fence?.about(key.tenant, () => unit.find(key)) ?? unit.find(key),
 		);
 	}
 

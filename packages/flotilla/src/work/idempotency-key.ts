@@ -82,10 +82,11 @@ export function commandKey(
 	// Keys from outside may be short, so another caller may have used the same one for something else.
 	const asGuest = { scope: scopeOf('[]'), command: origin.takesGuests ? undefined : command };
 	const common = { key, untilSwept, holder, asGuest: call.takesGuests ? asGuest : undefined };
-	if (tenant === undefined) return { ...common, scope: withoutTenant };
+	if (tenant === undefined) return { ...common, scope: withoutTenant, tenant: principal.tenant };
 	return {
 		...common,
 		scope: scopeOf(identityOf(principal)),
+		tenant: principal.tenant,
 		beforeTenants: {
 			scope: withoutTenant,
 			command,

@@ -67,4 +67,14 @@ ${dialect === 'postgres' ? 'alter table flotilla_once alter column version drop 
 	}),
 };
 
-export const idempotencyMigrations: readonly Migration[] = [table, scopeVersion, identities];
+const tenants: Migration = {
+	name: 'flotilla-0095-once-tenants',
+	sql: 'alter table flotilla_once add column tenant text;',
+};
+
+export const idempotencyMigrations: readonly Migration[] = [
+	table,
+	scopeVersion,
+	identities,
+	tenants,
+];

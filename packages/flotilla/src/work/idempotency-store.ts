@@ -23,6 +23,8 @@ export interface RecordKey {
 	 * that were in flight.
 	 */
 	readonly untilSwept?: boolean;
+	/** The tenant for which the work runs. The record moves with it. */
+	readonly tenant?: string | undefined;
 	/** See `WorkOrigin.holder`. */
 	readonly holder?: string | undefined;
 	/**
@@ -168,10 +170,12 @@ interface RecordRow {
 	readonly since: number | undefined;
 	readonly older: string | undefined;
 	readonly holder: string | undefined;
+	/** Empty for none. Only the rows of earlier releases have null. */
+	readonly tenant: string;
 }
 
 function rowOf(
-	{ scope, key, holder }: RecordKey,
+	{ scope, key, holder, tenant = '' }: RecordKey,
 	{ inputDigest: digest, outcome, value, encrypted, version = 1, since, older }: IdempotencyRecord,
 	expiry: number,
 ): RecordRow {
@@ -186,19 +190,20 @@ function rowOf(
 		since: since === version ? undefined : since,
 		older: older && JSON.stringify(older),
 		holder,
+		tenant,
 	};
 }
 
 const intoRecords = sql`
 	insert into flotilla_once (scope, scope_version, key, input_digest, outcome, value, expires_at_ms,
-		version, since_version, older, holder)`;
+		version, since_version, older, holder, tenant)`;
 
 /** The statement up to the new expiry time of an existing record. */
 function insertion(row: RecordRow): Sql {
 	return sql`
 		${intoRecords}
 		values (${row.scope}, ${scopeVersion}, ${row.key}, ${row.digest}, ${row.outcome}, ${row.result}, ${row.expiry},
-			${row.version}, ${row.since}, ${row.older}, ${row.holder})
+			${row.version}, ${row.since}, ${row.older}, ${row.holder}, ${row.tenant})
 		${replacing}`;
 }
 
@@ -206,7 +211,7 @@ const replacing = sql`
 	on conflict (scope, key) do update set scope_version = excluded.scope_version,
 		input_digest = excluded.input_digest, outcome = excluded.outcome, value = excluded.value,
 		version = excluded.version, since_version = excluded.since_version, older = excluded.older,
-		holder = excluded.holder, expires_at_ms =`;
+		holder = excluded.holder, tenant = excluded.tenant, expires_at_ms =`;
 
 const recordRows = rowSource<RecordRow>({
 	scope: 'text',
@@ -219,6 +224,7 @@ const recordRows = rowSource<RecordRow>({
 	since: 'bigint',
 	older: 'text',
 	holder: 'text',
+	tenant: 'text',
 });
 
 /** The primary key proves that the records of a batch are new. */
@@ -227,7 +233,7 @@ const newRecords: BatchKind<RecordRow> = {
 	tables: ['flotilla_once', 'flotilla_mentions'],
 	write: (rows, dialect) => sql`
 		${intoRecords}
-		select scope, ${scopeVersion}, key, digest, outcome, result, expiry, version, since, older, holder
+		select scope, ${scopeVersion}, key, digest, outcome, result, expiry, version, since, older, holder, tenant
 		from ${recordRows(rows, dialect)}`,
 };
 

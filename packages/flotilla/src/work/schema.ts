@@ -15,6 +15,7 @@ create table flotilla_once (
 	since_version bigint,
 	older text,
 	holder text,
+	tenant text,
 	primary key (scope, key)
 );
 create index flotilla_once_by_expiry on flotilla_once (expires_at_ms);

@@ -13,6 +13,7 @@ import {
 	type RecordKey,
 } from './idempotency-store.ts';
 import type { ResultCipher } from './result-cipher.ts';
+import type { FencedRun } from './tenant-fence.ts';
 import { transactionContext } from './transaction-context.ts';
 import {
 	checkDistinctMembers,
@@ -70,6 +71,7 @@ export class TransactionBody {
 		context: Context,
 		once: Idempotency<T> | undefined,
 		work: (t: Writer) => Promise<T> | T,
+		fenced: FencedRun | undefined,
 	): Promise<{ readonly outcome: Outcome<T>; readonly parts: readonly TransactionRun[] }> {
 		const nowMs = this.#parts.expiry.nowMs();
 		if (once !== undefined && typeof once.record !== 'function') {
@@ -78,8 +80,9 @@ export class TransactionBody {
 			if (!isFirst) return { outcome: { recorded: once.record }, parts: [] };
 		}
 		const parts: TransactionRun[] = [];
-		const { t, nesting, end } = this.#parts.handles.writer(session, parts);
-		for (const feature of this.#features) parts.push(feature.begin(context, session, t, nesting));
+		const { t, nesting, end } = this.#parts.handles.writer(fenced?.statements ?? session, parts);
+		for (const feature of this.#features)
+			parts.push(feature.begin(context, session, t, nesting, fenced));
 		this.#addMembers(t, parts);
 		const result = await runInContext(transactionContext(context), work, t, undefined);
 		end();
@@ -94,6 +97,7 @@ export class TransactionBody {
 			});
 			for (const part of parts) if (part.recorded) await part.recorded(once.key);
 		}
+		fenced?.write(once?.key);
 		return { outcome: { result }, parts };
 	}
 

@@ -4,6 +4,7 @@ import type { Writer } from '../database/session/session.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import type { SqlSession } from '../host/database.ts';
 import type { RecordKey } from './idempotency-store.ts';
+import type { FencedRun } from './tenant-fence.ts';
 
 /** The part that a feature adds to every transaction of a service, such as `t.emit`. */
 export interface TransactionPart {
@@ -11,8 +12,15 @@ export interface TransactionPart {
 	 * Called for each run of a transaction, which runs again after a conflict.
 	 *
 	 * @param t Its handle, without the members of features yet.
+	 * @param fenced Present in a sharded service.
 	 */
-	begin(context: Context, session: SqlSession, t: Writer, nesting: Nesting): TransactionRun;
+	begin(
+		context: Context,
+		session: SqlSession,
+		t: Writer,
+		nesting: Nesting,
+		fenced?: FencedRun,
+	): TransactionRun;
 	/** The members that it adds to the handle `t` of a snapshot. */
 	readonly read?: ((context: Context, session: SqlSession) => object) | undefined;
 }

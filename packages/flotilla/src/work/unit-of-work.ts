@@ -20,6 +20,7 @@ import { findRecord, type RecordKey } from './idempotency-store.ts';
 import type { Quarantine } from './quarantine.ts';
 import { ReplicaReads } from './replica-reads.ts';
 import type { ResultCipher } from './result-cipher.ts';
+import type { EnterFence, TenantFence } from './tenant-fence.ts';
 import { type Idempotency, type Outcome, TransactionBody } from './transaction-body.ts';
 import { rejectCancelled, transactionContext } from './transaction-context.ts';
 import type { TransactionPart, TransactionRun } from './transaction-part.ts';
@@ -33,6 +34,8 @@ export interface UnitOfWorkParts {
 	readonly limits: Limits;
 	readonly quarantine: Quarantine;
 	readonly cipher: ResultCipher;
+	/** A position of a replica means nothing on another shard, so all reads of such a service are strong. */
+	readonly isSharded?: boolean;
 	/** Keeps the queue of the database short. */
 	readonly admission?: Pick<CallAdmission, 'enterDatabase' | 'queueLimitOf'> | undefined;
 }
@@ -55,6 +58,8 @@ export class UnitOfWork {
 	readonly #body: TransactionBody;
 	/** Features add theirs before the first transaction. */
 	readonly hooks: UnitHooks = new UnitHooks();
+	/** Set for a sharded service, before the first transaction. */
+	fence: TenantFence | undefined;
 	/** `undefined` for a database without a replica. */
 	readonly replicaReads: ReplicaReads | undefined;
 	/** The time by which idempotency records expire. */
@@ -67,7 +72,8 @@ export class UnitOfWork {
 	constructor(parts: UnitOfWorkParts) {
 		this.#parts = parts;
 		const { database, telemetry } = parts;
-		this.replicaReads = database.replica && new ReplicaReads(database, database.replica, telemetry);
+		const replica = parts.isSharded ? undefined : database.replica;
+		this.replicaReads = replica && new ReplicaReads(database, replica, telemetry);
 		this.handles = new Handles(database.dialect, parts.limits);
 		this.expiry = new ExpiryClock(parts.host.clock);
 		this.attempts = new AttemptLog({ ...parts, maxCrashes: parts.limits.workCrashes });
@@ -102,7 +108,7 @@ export class UnitOfWork {
 		{ branch, isolation }: TransactionOptions = {},
 	): Promise<Outcome<T>> {
 		const { database, host, admission } = this.#parts;
-		return this.#writes.run(context, async () => {
+		const transact = async (enter?: EnterFence): Promise<Outcome<T>> => {
 			const entered = admission?.enterDatabase(context, 'transactions');
 			// Before the wait for a place, which counts towards the limit.
 			const limit = branch && admission?.queueLimitOf(context);
@@ -111,7 +117,7 @@ export class UnitOfWork {
 			const run = async (session: SqlSession): Promise<Outcome<T>> => {
 				endWait?.();
 				rejectCancelled(context);
-				const ran = await this.#body.run(session, context, once, work);
+				const ran = await this.#body.run(session, context, once, work, enter?.(session));
 				// Do not prepare for a coordinator that has cancelled: the rows would stay locked until the abort.
 				if (branch !== undefined) rejectCancelled(context);
 				parts = ran.parts;
@@ -138,7 +144,9 @@ export class UnitOfWork {
 				host.onState?.('command.raced');
 				return { recorded };
 			}
-		});
+		};
+		const { fence } = this;
+		return this.#writes.run(context, fence ? () => fence.transaction(context, transact) : transact);
 	}
 
 	/** Runs `work` on a snapshot. */
@@ -151,15 +159,17 @@ export class UnitOfWork {
 		const mayLag =
 			this.replicaReads !== undefined && (context.consistency ?? 'strong') !== 'strong';
 		const take: SnapshotRequest['take'] = (use) => this.#admitSnapshot(context, use);
-		return this.#reads.run(context, () =>
-			this.hooks.snapshot(
-				async (session) => {
-					rejectCancelled(context);
-					return runInContext(within, work, this.#body.reader(session, context), undefined);
-				},
-				{ after, mayLag, take, cancellation: context.cancellation },
-			),
-		);
+		const request = { after, mayLag, take, cancellation: context.cancellation };
+		const run = async (session: SqlSession): Promise<T> => {
+			rejectCancelled(context);
+			return runInContext(within, work, this.#body.reader(session, context), undefined);
+		};
+		const { fence, hooks } = this;
+		if (fence === undefined) return this.#reads.run(context, () => hooks.snapshot(run, request));
+		return this.#reads.run(context, async () => {
+			await fence.admit(context);
+			return hooks.snapshot((session) => fence.snapshot(context, session, run), request);
+		});
 	}
 
 	/** Reads the idempotency record of a key. @param context The context of the call, if there is one. */

@@ -2,6 +2,7 @@ import type { Administration } from '../../admin/administer.ts';
 import type { AdministeredQueue } from '../../admin/administered-queue.ts';
 import type { FailedWorkStores } from '../../admin/failed-work-store.ts';
 import { lastingAddress, versionIn } from '../../context/identity.ts';
+import { readOrigin } from '../../context/origin.ts';
 import type { Contract } from '../../contract/contract.ts';
 import { withSchema } from '../../database/migrations/current-schema.ts';
 import { separateReads } from '../../database/session/single-statement.ts';
@@ -21,13 +22,7 @@ import type { UnitOfWork } from '../../work/unit-of-work.ts';
 import { eventLimits } from './limits.ts';
 import { checkErasure, meetsErasures } from './model/erasure-rules.ts';
 import type { StoredEvent } from './model/event.ts';
-import {
-	decodeEvent,
-	decodeSubscribe,
-	encodeEvent,
-	encodeSubscribe,
-	type SubscribeMessage,
-} from './model/event-messages.ts';
+import { decodeEvent, decodeSubscribe, type SubscribeMessage } from './model/event-messages.ts';
 import { checkStillServed, subscriptionFor } from './model/major-versions.ts';
 import type { Subscription as ReaderSubscription } from './model/subscriptions.ts';
 import { Announcements } from './runner/announcements.ts';
@@ -37,6 +32,8 @@ import { Emitter } from './runner/emitter.ts';
 import { revealingTo } from './runner/erasing-subscriber.ts';
 import { live } from './runner/live.ts';
 import { LogDispatcher } from './runner/log-dispatcher.ts';
+import { withoutOthersCopies } from './runner/moved-events.ts';
+import { deliverElsewhere, subscribeOnAllShards } from './runner/other-instances.ts';
 import type { Subscriber } from './runner/reader-parts.ts';
 import { checkSchemaVersions } from './runner/schema-versions.ts';
 import { type Subscription, subscriptionsOf } from './runner/subscriber.ts';
@@ -71,7 +68,8 @@ class Messaging implements FeatureInstance {
 			checkServes(peer, subscriber, 'subscribe for it');
 			if (events.length > 0) checkReads(this.#parts.peers.mesh, subscriber, emitter);
 			await this.#renew(subscription);
-			return '';
+			const shards = await this.#parts.units.get(serviceName(emitter))?.fence?.shards();
+			return JSON.stringify(shards) ?? '';
 		}),
 	};
 	readonly #parts: FeatureParts;
@@ -95,10 +93,7 @@ class Messaging implements FeatureInstance {
 		this.#announcements = new Announcements({
 			host,
 			telemetry,
-			notify: async (subscription) => {
-				const to = { service: subscription.emitter };
-				await peers.request(to, 'subscribe', encodeSubscribe(subscription));
-			},
+			notify: (subscription) => subscribeOnAllShards(peers, subscription),
 		});
 	}
 
@@ -176,15 +171,20 @@ class Messaging implements FeatureInstance {
 		}
 		for (const subscription of this.#subscriptionsTo((emitter) => peers.serves(emitter))) {
 			await this.#renew(subscription);
-			this.#announcements.renewLater(subscription);
+			if (this.#isOnlyHere(subscription.emitter)) this.#announcements.renewLater(subscription);
 		}
 		for (const { dispatcher } of this.#emitters.values()) dispatcher?.start();
 	}
 
 	async ready(): Promise<void> {
-		const { peers } = this.#parts;
-		const elsewhere = this.#subscriptionsTo((emitter) => !peers.serves(emitter));
+		const elsewhere = this.#subscriptionsTo((emitter) => !this.#isOnlyHere(emitter));
 		await Promise.all(elsewhere.map((one) => this.#announcements.announce(one)));
+	}
+
+	/** Whether this process has the only database of a service. */
+	#isOnlyHere(service: string): boolean {
+		const { peers } = this.#parts;
+		return peers.serves(service) && !peers.routes.isSharded(serviceName(service));
 	}
 
 	async drain(): Promise<void> {
@@ -317,7 +317,8 @@ class Messaging implements FeatureInstance {
 			telemetry,
 			limits: { ...limits, eventRetentionMs: emitter.eventRetentionMs ?? limits.eventRetentionMs },
 			subscriberOf: (name, versionOf) => {
-				const subscriber = convertingFor(this.#subscriberOf(name), versionOf, emitter);
+				const own = convertingFor(this.#subscriberOf(name), versionOf, emitter);
+				const subscriber = emitter.sharded ? withoutOthersCopies(own) : own;
 				if (outbound.includes(name)) return subscriber;
 				return revealingTo(subscriber, this.#databaseOf(service), host.crypto);
 			},
@@ -342,12 +343,10 @@ class Messaging implements FeatureInstance {
 
 	#subscriberOf(service: string): Subscriber {
 		const { peers } = this.#parts;
-		const deliver = peers.serves(service)
+		const deliver = this.#isOnlyHere(service)
 			? (event: StoredEvent, isFirst?: boolean) => this.#deliverHere(service, event, isFirst)
-			: async (event: StoredEvent, isFirst?: boolean) => {
-					const message = encodeEvent({ subscriber: service, isFirst, ...event });
-					await peers.request({ service }, 'event', message);
-				};
+			: (event: StoredEvent, isFirst?: boolean) =>
+					deliverElsewhere(peers, { subscriber: service, isFirst, ...event });
 		if (peers.mesh === undefined) return { service, deliver };
 		// A rule may be withdrawn after the subscription. The events are parked until it is back.
 		const ifAllowed = async (event: StoredEvent, isFirst?: boolean): Promise<void> => {
@@ -365,6 +364,10 @@ class Messaging implements FeatureInstance {
 			const message = `This instance of ${service} does not subscribe to ${event.event}.`;
 			throw new FlotillaError('FLOTILLA_NOT_LISTENING', message);
 		}
+		const fence = this.#parts.units.get(service)?.fence;
+		// A redirect is no failure of the subscriber.
+		if (fence !== undefined && found.subscription.isRecorded)
+			await fence.admit(readOrigin(event.context));
 		await found.subscription.deliver(found.event, isFirst);
 	}
 }

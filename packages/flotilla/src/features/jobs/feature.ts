@@ -153,6 +153,7 @@ class Jobs implements FeatureInstance {
 			dispatcher: undefined,
 			database,
 			attempts,
+			fence: unit.fence,
 			calls,
 			host,
 			telemetry,

@@ -56,7 +56,10 @@ class TwoPhaseCommit implements FeatureInstance {
 
 	environmentOf({ contract: { name } }: Service, commands: CommandRunner | undefined): object {
 		const atomic = async (work: () => unknown): Promise<unknown> => {
-			requireDatabase(this.#parts.units.get(name), name);
+			if (requireDatabase(this.#parts.units.get(name), name).fence !== undefined) {
+				const message = `'${name}' is sharded, so it cannot use \`atomic\`: a participant could ask the wrong shard for the decision.`;
+				throw new FlotillaError('FLOTILLA_CROSS_SHARD', message);
+			}
 			const coordinator = memberOf(this.#coordinators, name);
 			return coordinator.atomic(callingCommand(name), commands as CommandRunner, work);
 		};

@@ -1,6 +1,6 @@
 import { FlotillaError, isFlotillaError } from '../../errors/flotilla-error.ts';
 import type { Host } from '../../host/host.ts';
-import { type Endpoint, type Registry, serviceName } from '../../host/registry.ts';
+import { type Endpoint, type Registry, serviceName, withoutShard } from '../../host/registry.ts';
 import { Bulkhead } from '../resilience/bulkhead.ts';
 import { RetryBudget } from '../resilience/retry-budget.ts';
 import type { Link, Links } from './links.ts';
@@ -51,8 +51,10 @@ export class CalledService {
 	readonly policy: Policy;
 	readonly bulkhead: Bulkhead;
 	readonly budget: RetryBudget = new RetryBudget();
-	/** The name with its major version: `orders@1`. */
+	/** The name with its major version, and perhaps a shard: `orders@1`. */
 	readonly #name: string;
+	/** The name that the registry knows. */
+	readonly #listedAs: string;
 	readonly #parts: CalledServiceParts;
 	#endpoints: readonly Endpoint[] | undefined;
 	#targets = new Map<Link, Target>();
@@ -62,6 +64,7 @@ export class CalledService {
 		this.policy = policy;
 		this.bulkhead = new Bulkhead(policy.concurrency);
 		this.#name = name;
+		this.#listedAs = withoutShard(name);
 		this.#parts = parts;
 	}
 
@@ -71,7 +74,7 @@ export class CalledService {
 	 */
 	get endpoints(): readonly Endpoint[] {
 		const { registry } = this.#parts;
-		const endpoints = registry.instancesOf(this.#name);
+		const endpoints = registry.instancesOf(this.#listedAs);
 		return endpoints.length > 0 ? endpoints : registry.instancesOf(serviceName(this.#name));
 	}
 
@@ -227,6 +230,9 @@ export class CalledService {
 			const failures = failed.map(({ address, failure }) => `${address} with ${failure?.code}`);
 			return `Too many calls to ${service} failed, at ${failures.join(', ')}: it gets no others for some seconds.`;
 		}
+		const servesAnother = ({ link }: Target) => link.connection?.serves.has(this.#listedAs);
+		if (service !== this.#listedAs && targets.some(servesAnother))
+			return `No instance of ${this.#listedAs} that can be reached serves shard ${service.slice(this.#listedAs.length + 1)}.`;
 		const others = targets.flatMap(({ address, link }) => {
 			const versions = [...(link.connection?.serves ?? [])].filter((name) => name.includes('@'));
 			const other = versions.find((name) => serviceName(name) === serviceName(service));

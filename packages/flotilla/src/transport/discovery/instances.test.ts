@@ -11,6 +11,7 @@ import { TransportServer } from '../server.ts';
 import type { CalledService } from './called-service.ts';
 import { Instances } from './instances.ts';
 import type { Target } from './target.ts';
+import { TenantRoutes } from './tenant-routes.ts';
 
 const token = 'a token of many characters';
 
@@ -64,6 +65,7 @@ async function openInstances(
 		},
 	};
 	const instances = new Instances({
+		routes: new TenantRoutes([]),
 		host,
 		telemetry: new Telemetry(host),
 		token,
@@ -296,6 +298,7 @@ test('a call to a major version that runs nowhere reports which one does, and wh
 	const host = hostWith({ nowMs: 0 });
 	for (const name of ['orders', 'orders@1']) {
 		const instances = new Instances({
+			routes: new TenantRoutes([]),
 			host,
 			telemetry: new Telemetry(host),
 			token,

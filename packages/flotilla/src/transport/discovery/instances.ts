@@ -5,6 +5,7 @@ import type { ClientConnection } from '../client-connection.ts';
 import { CalledService, type LinkState } from './called-service.ts';
 import { Links, type LinksParts } from './links.ts';
 import type { Policy } from './policy.ts';
+import type { TenantRoutes } from './tenant-routes.ts';
 
 export interface InstancesParts extends LinksParts {
 	readonly registry: Registry;
@@ -12,6 +13,7 @@ export interface InstancesParts extends LinksParts {
 	/** Differences from the usual policy, by name of the called service. */
 	readonly policies: Readonly<Record<string, Partial<Policy>>>;
 	readonly limits: Limits;
+	readonly routes: TenantRoutes;
 }
 
 /** An instance as the registry lists it. */
@@ -26,6 +28,7 @@ export interface ListedInstance {
 /** The services in other processes that this one calls, and the connections to their instances. */
 export class Instances {
 	readonly limits: Limits;
+	readonly routes: TenantRoutes;
 	readonly #parts: InstancesParts;
 	readonly #links: Links;
 	readonly #services = new Map<string, CalledService>();
@@ -34,6 +37,7 @@ export class Instances {
 	constructor(parts: InstancesParts) {
 		this.#parts = parts;
 		this.limits = parts.limits;
+		this.routes = parts.routes;
 		this.#links = new Links(parts);
 		const { registry, telemetry } = parts;
 		const message = 'the registry cannot be read, so the last known instances count';
@@ -44,7 +48,7 @@ export class Instances {
 		telemetry.metrics.observe(() => this.#setGauges());
 	}
 
-	/** @param name With the major version, `orders@1`; or alone, for any version. */
+	/** @param name With the major version, `orders@1`; or alone, for any version. Either may be a result of `onShard`. */
 	service(name: string): CalledService {
 		let service = this.#services.get(name);
 		if (service === undefined) {

@@ -1,7 +1,8 @@
-import { FlotillaError } from '../../errors/flotilla-error.ts';
+import { FlotillaError, isFlotillaError } from '../../errors/flotilla-error.ts';
+import { redirectIn } from '../../errors/wrong-shard.ts';
 import type { Host } from '../../host/host.ts';
 import type { Address, TlsOptions } from '../../host/network.ts';
-import { type Registry, serviceName } from '../../host/registry.ts';
+import { onShard, type Registry, serviceName } from '../../host/registry.ts';
 import type { Tokens } from '../../host/secrets.ts';
 import type { Limits } from '../../limits.ts';
 import type { Telemetry } from '../../telemetry/telemetry.ts';
@@ -17,11 +18,13 @@ import {
 	responding,
 } from '../handlers.ts';
 import { IncomingRequest, type ResponseSink } from '../incoming-request.ts';
+import { transportLimits } from '../limits.ts';
 import type { Mesh } from '../mesh.ts';
 import type { TransportServer } from '../server.ts';
 import type { Connections } from './connections.ts';
 import type { Instances } from './instances.ts';
 import type { Policy } from './policy.ts';
+import { TenantRoutes } from './tenant-routes.ts';
 
 /** How a process connects to the others of its fleet. */
 export interface TransportOptions {
@@ -71,6 +74,8 @@ export interface PeersParts {
 	readonly instance: string;
 	/** The services of this process, with their major versions: `orders@1`. */
 	readonly serves: readonly string[];
+	/** The names of the app's sharded services, and the shard that this process serves of them. */
+	readonly sharded?: { readonly services: readonly string[]; readonly shard: number };
 	/** Differences from the usual policy for calls, by name of the called service. */
 	readonly policies: Readonly<Record<string, Partial<Policy>>>;
 	readonly limits: Limits;
@@ -78,7 +83,7 @@ export interface PeersParts {
 
 /** Any instance of a service, or the one with that name. */
 export interface PeerAddress {
-	/** The name of the service, `orders`, or with its major version, `orders@1`. */
+	/** The name of the service, `orders`, or with its major version, `orders@1`. Either may be a result of `onShard`. */
 	readonly service: string;
 	readonly instance?: string;
 }
@@ -87,13 +92,23 @@ export interface PeerAddress {
 export class Peers {
 	/** The connections to other instances; `undefined` when this process is alone. */
 	readonly instances: Instances | undefined;
+	readonly routes: TenantRoutes;
 	readonly #parts: PeersParts;
+	/** All names under which requests reach this process. Events go to any version of a subscriber. */
+	readonly #names: readonly string[];
 	readonly #handlers = new Map<string, RequestHandler>();
 	#server: TransportServer | undefined;
 
 	constructor(parts: PeersParts) {
 		this.#parts = parts;
 		const { host, telemetry, transport, instance, serves, policies, limits } = parts;
+		const { services = [], shard = 0 } = parts.sharded ?? {};
+		this.routes = new TenantRoutes(services);
+		this.#names = serves
+			.flatMap((service) => [service, serviceName(service)])
+			.flatMap((name) =>
+				services.includes(serviceName(name)) ? [name, onShard(name, shard)] : name,
+			);
 		if (transport === undefined) return;
 		const { registry, token, tls, mesh, zone } = transport;
 		this.instances = transport.connections.outgoing({
@@ -108,6 +123,7 @@ export class Peers {
 			zone,
 			policies,
 			limits,
+			routes: this.routes,
 		});
 	}
 
@@ -120,6 +136,11 @@ export class Peers {
 		return this.#server?.address;
 	}
 
+	/** Whether other processes can reach this one once it has started. */
+	get willListen(): boolean {
+		return this.#parts.transport?.listen !== undefined;
+	}
+
 	/** `undefined` when this process is in no mesh. */
 	get mesh(): Mesh | undefined {
 		return this.#parts.transport?.mesh;
@@ -127,8 +148,7 @@ export class Peers {
 
 	/** Whether a service runs in this process. */
 	serves(service: string): boolean {
-		const { serves } = this.#parts;
-		return serves.some((one) => one === service || serviceName(one) === service);
+		return this.#names.includes(service);
 	}
 
 	/**
@@ -154,7 +174,7 @@ export class Peers {
 
 	/** Starts to accept connections from other processes. */
 	async listen(): Promise<void> {
-		const { host, telemetry, transport, instance, serves } = this.#parts;
+		const { host, telemetry, transport, instance } = this.#parts;
 		if (transport?.listen === undefined) return;
 		const { listen, token, tls, mesh } = transport;
 		this.#server = await transport.connections.listen({
@@ -165,8 +185,7 @@ export class Peers {
 			mesh,
 			instance,
 			handlers: this.#handlers,
-			// Names without a version too, because events go to any version of a subscriber.
-			serves: serves.flatMap((service) => [service, serviceName(service)]),
+			serves: this.#names,
 			rejected: ({ message }, remote) =>
 				telemetry.log('warn', 'a connection was rejected', { remote, error: message }),
 		});
@@ -189,6 +208,31 @@ export class Peers {
 		} = this.#parts;
 		const request = { name, body, of: to.service, clock, timeoutMs: limits.peerTimeoutMs };
 		return ask(await this.#connectionTo(to), request);
+	}
+
+	/**
+	 * Like `request`, to an instance that serves a tenant. That is any instance, unless the service is sharded.
+	 *
+	 * @throws {FlotillaError} Also `FLOTILLA_WRONG_SHARD`: the tenant is moving.
+	 */
+	async requestFor(
+		{ service, tenant }: { readonly service: string; readonly tenant: string | undefined },
+		name: string,
+		body: Body,
+	): Promise<Uint8Array> {
+		let to = this.routes.nameFor(service, tenant);
+		for (let redirects = 0; ; redirects++) {
+			try {
+				return await this.request({ service: to }, name, body);
+			} catch (error) {
+				if (isFlotillaError(error, 'FLOTILLA_UNAVAILABLE')) this.routes.forget(service, tenant);
+				const redirect = redirectIn(error, service);
+				if (redirect !== undefined) this.routes.learn(redirect);
+				if (redirect?.shard === undefined || redirects >= transportLimits.shardRedirects)
+					throw error;
+				to = onShard(service, redirect.shard);
+			}
+		}
 	}
 
 	/** Sends a message that gets no response and may be lost. Throws like `request` if no instance can be reached. */

@@ -44,6 +44,8 @@ export interface SubscriptionParts {
 /** The subscription of a service to one event. */
 export interface Subscription extends Subscriber {
 	readonly retry?: RetryPolicy | undefined;
+	/** Whether each delivery is a transaction of the subscriber. */
+	readonly isRecorded?: boolean;
 }
 
 const seen: IdempotencyRecord = { inputDigest: '', outcome: 'seen', value: undefined };
@@ -104,7 +106,10 @@ export function subscriptionsOf(parts: SubscriptionParts): ReadonlyMap<string, S
 	}
 	const subscriber = subscriberOf(parts, subscribed);
 	return new Map(
-		[...subscribed].map(([address, { retry }]) => [address, { ...subscriber, retry }]),
+		[...subscribed].map(([address, { retry, type }]) => [
+			address,
+			{ ...subscriber, retry, isRecorded: type.reach === 'durable' },
+		]),
 	);
 }
 
@@ -216,7 +221,12 @@ async function deliver(
 		const outcome = await unit.transaction(
 			context,
 			{
-				key: { scope: `event ${lastingAddress(type.address)}`, key: id, untilSwept: true },
+				key: {
+					scope: `event ${lastingAddress(type.address)}`,
+					key: id,
+					untilSwept: true,
+					tenant: principal?.tenant,
+				},
 				record: seen,
 				isExpectedNew: isFirst,
 				expiresAtMs: recordExpiry(host.clock.wallMs(), unit.limits),

@@ -2,15 +2,17 @@ import { reportFailure } from '../../../admin/failed-work.ts';
 import type { Supervisor } from '../../../call/supervisor.ts';
 import { Cancellation } from '../../../context/cancellation.ts';
 import { addressIn, lastingAddress } from '../../../context/identity.ts';
-import { readOrigin } from '../../../context/origin.ts';
+import { readOrigin, tenantOf } from '../../../context/origin.ts';
 import type { Operation } from '../../../contract/compile-operations.ts';
 import { isDeclaredError } from '../../../contract/declared-error.ts';
 import type { LaneOptions } from '../../../contract/definition.ts';
 import { errorText } from '../../../errors/error-text.ts';
 import { FlotillaError, isFlotillaError } from '../../../errors/flotilla-error.ts';
+import { homeShard } from '../../../host/registry.ts';
 import type { FeatureParts } from '../../../service/feature.ts';
 import type { StoredCommands } from '../../../service/stored-commands.ts';
 import type { AttemptLog } from '../../../work/attempt-log.ts';
+import type { TenantFence } from '../../../work/tenant-fence.ts';
 import { decideAttempt, type Ending, isUndeclared } from '../model/ending.ts';
 import type { Awaiting, Decision, Job, Outcome } from '../model/job.ts';
 import { hasConcurrency } from '../model/lanes.ts';
@@ -29,6 +31,8 @@ export interface JobAttemptParts
 	readonly timings: StoredTimings;
 	readonly optionsOf: (operation: string) => LaneOptions;
 	readonly attempts: AttemptLog;
+	/** Present in a sharded service. */
+	readonly fence?: TenantFence | undefined;
 }
 
 /** One call of a job that this instance has claimed, for the principal of its sender. */
@@ -76,7 +80,9 @@ export class JobAttempt {
 		const { job } = this;
 		try {
 			this.#schedule = this.#findSchedule();
-			if (this.#schedule === undefined || !isSkipped(this.#schedule, job)) await this.#call(link);
+			if (this.#schedule !== undefined && isSkipped(this.#schedule, job)) return 'completed';
+			const { fence } = this.#parts;
+			await this.#call(link, fence !== undefined && (await this.#isOfShard(fence)));
 			return 'completed';
 		} catch (error) {
 			const isRejected =
@@ -97,13 +103,22 @@ export class JobAttempt {
 		return trace === undefined ? error : `${error} Trace id: ${trace.traceId}`;
 	}
 
-	#call(link: Supervisor): Promise<unknown> {
-		const { calls, host, sender, attempts } = this.#parts;
+	/** A job of a sharded service for itself runs here, unless its tenant is on another shard. */
+	async #isOfShard(fence: TenantFence): Promise<boolean> {
+		if (this.job.service !== this.#parts.sender) return false;
+		const tenant = tenantOf(this.job.context);
+		return tenant === undefined || fence.isHere(tenant);
+	}
+
+	#call(link: Supervisor, isOfThisShard: boolean): Promise<unknown> {
+		const { calls, host, sender, attempts, fence } = this.#parts;
 		const { job } = this;
 		const { trace, principal } = readOrigin(job.context);
 		const { idempotencyKey, origin, priority, schemaVersion } = job;
+		// A declared schedule runs on each shard, and the keys of all that it calls derive from its own.
+		const shard = fence !== undefined && isScheduled(job) ? fence.shard : homeShard;
 		const options = {
-			idempotencyKey,
+			idempotencyKey: shard === homeShard ? idempotencyKey : `${idempotencyKey} shard ${shard}`,
 			origin,
 			principal,
 			trace,
@@ -111,7 +126,7 @@ export class JobAttempt {
 			supervisor: link,
 			operatorRetries: job.operatorRetries,
 			cancellation: this.#cancellation,
-			remote: { peer: sender, depth: 0, priority, isQueued: true },
+			remote: { peer: sender, depth: 0, priority, isQueued: true, isOfThisShard },
 		};
 		const command = this.#command();
 		const input = job.input === '' ? undefined : JSON.parse(job.input);

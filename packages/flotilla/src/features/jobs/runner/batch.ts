@@ -16,6 +16,7 @@ import type { CancelledJob } from '../../../service/job-keys.ts';
 import type { StoredCommands } from '../../../service/stored-commands.ts';
 import type { EnqueueOptions } from '../../../service/transaction.ts';
 import { boundMembers } from '../../../work/bound-members.ts';
+import type { FencedRun } from '../../../work/tenant-fence.ts';
 import { problemOfOptions } from '../model/enqueue-options.ts';
 import type { NewJob } from '../model/job.ts';
 import { laneName } from '../model/lane-overrides.ts';
@@ -30,6 +31,7 @@ export interface JobBatchParts {
 	readonly stored: Pick<StoredCommands, 'rangeOf'>;
 	readonly context: Context;
 	readonly nesting: Nesting;
+	readonly fenced?: FencedRun | undefined;
 	readonly clock: Clock;
 	readonly random: RandomSource;
 	/** Whether the service has as many jobs as it may. */
@@ -102,11 +104,9 @@ export class JobBatch {
 			const message = `No job of ${command.address} was cancelled: ${problem}.`;
 			throw new FlotillaError('FLOTILLA_INPUT_INVALID', message, { effect: 'none' });
 		}
-		const jobKey = storedKeyOf(
-			command,
-			options.tenant ?? this.#parts.context.principal?.tenant,
-			key,
-		);
+		const tenant = options.tenant ?? this.#parts.context.principal?.tenant;
+		this.#parts.fenced?.name(tenant);
+		const jobKey = storedKeyOf(command, tenant, key);
 		const isCollected =
 			this.#jobKeys?.has(jobKey) === true && this.#jobs.some((job) => job.jobKey === jobKey);
 		if (isCollected) this.#jobs = this.#jobs.filter((job) => job.jobKey !== jobKey);
@@ -133,10 +133,25 @@ export class JobBatch {
 			throw rejection('FLOTILLA_INPUT_INVALID', command, reason);
 		}
 		const job = jobOf(command, input, options, this.#parts);
+		if (this.#parts.fenced !== undefined) this.#checkShard(this.#parts.fenced, job, options);
 		this.#jobs.push(job);
 		if (job.jobKey === undefined) return;
 		this.#jobKeys ??= new Set();
 		this.#jobKeys.add(job.jobKey);
+	}
+
+	/** A key orders and replaces jobs within one queue, so a job that has one must be in the queue of its tenant's shard. */
+	#checkShard(fenced: FencedRun, job: NewJob, options: EnqueueOptions): void {
+		const { sender, context } = this.#parts;
+		const tenant = options.tenant ?? context.principal?.tenant;
+		const reject = (reason: string): never => {
+			const message = `The job ${job.operation} was not enqueued: '${sender}' is sharded, ${reason}.`;
+			throw new FlotillaError('FLOTILLA_CROSS_SHARD', message);
+		};
+		if (options.allTenants) reject('so no key can order the jobs of all tenants');
+		if (tenant === undefined && job.service === sender && context.isShardWide !== true)
+			reject('and a job without a tenant would see only one shard');
+		if (job.orderingKey !== undefined) fenced.name(tenant);
 	}
 }
 

@@ -10,6 +10,7 @@ import type { Limits } from '../../../limits.ts';
 import type { CancelledJob } from '../../../service/job-keys.ts';
 import type { Service } from '../../../service/service.ts';
 import type { StoredCommands } from '../../../service/stored-commands.ts';
+import type { FencedRun } from '../../../work/tenant-fence.ts';
 import type { TransactionPart, TransactionRun } from '../../../work/transaction-part.ts';
 import { independentRuns } from '../model/independent-runs.ts';
 import type { Job, NewJob } from '../model/job.ts';
@@ -48,7 +49,13 @@ export class Enqueuer implements TransactionPart {
 		this.#commands = commandsByNeed(parts.service.needs);
 	}
 
-	begin(context: Context, session: SqlSession, _t: unknown, nesting: Nesting): TransactionRun {
+	begin(
+		context: Context,
+		session: SqlSession,
+		_t: unknown,
+		nesting: Nesting,
+		fenced?: FencedRun,
+	): TransactionRun {
 		const { service, count, host, limits, timings } = this.#parts;
 		const isPrepared = context instanceof CallContext && context.branch !== undefined;
 		// Most transactions have no job.
@@ -60,6 +67,7 @@ export class Enqueuer implements TransactionPart {
 			stored: this.#parts.commands,
 			context,
 			nesting,
+			fenced,
 			clock: host.clock,
 			random: host.random,
 			isFull: () => count.isFull,

@@ -1,4 +1,5 @@
 import type { CallContext } from '../../../call/call-context.ts';
+import type { Owner } from '../../../context/tenant-ids.ts';
 import { FlotillaError } from '../../../errors/flotilla-error.ts';
 
 /** Throws if a call cannot become a saga, which outlives the call and runs its handler again. */
@@ -23,4 +24,15 @@ export function checkMayStartSaga({ operation, command, branch }: CallContext): 
 			`${cannot} after it has called a command or changed a CRDT: the saga would repeat that. Move it into a step.`,
 		);
 	}
+}
+
+/**
+ * The tenant of a saga in a sharded service, whose shard has that saga.
+ *
+ * @throws {FlotillaError} `FLOTILLA_CROSS_SHARD`
+ */
+export function tenantOfShardedSaga(service: string, { tenant }: Owner): string {
+	if (tenant !== undefined) return tenant;
+	const message = `'${service}' is sharded, so each of its sagas must belong to one tenant.`;
+	throw new FlotillaError('FLOTILLA_CROSS_SHARD', message);
 }

@@ -1,10 +1,12 @@
 import type { CallContext } from '../../../call/call-context.ts';
 import type { Context } from '../../../context/context.ts';
+import { currentContext } from '../../../context/current.ts';
 import { uuidV7 } from '../../../context/identifiers.ts';
-import type { Owner } from '../../../context/tenant-ids.ts';
+import { type Owner, ownerOf, tenantOfId } from '../../../context/tenant-ids.ts';
 import type { Operation } from '../../../contract/compile-operations.ts';
 import { TenantIds } from '../../../database/migrations/tenant-ids.ts';
 import { separateReads } from '../../../database/session/single-statement.ts';
+import { FlotillaError } from '../../../errors/flotilla-error.ts';
 import type { Database } from '../../../host/database.ts';
 import type { FeatureParts, WithMiddleware } from '../../../service/feature.ts';
 import { loggerOf } from '../../../service/running-service.ts';
@@ -14,10 +16,12 @@ import type { AnyImplementation, Service } from '../../../service/service.ts';
 import { StoredCommands } from '../../../service/stored-commands.ts';
 import type { CommandRunner } from '../../../work/command.ts';
 import type { DeferredResults } from '../../../work/deferred-results.ts';
+import type { TenantFence } from '../../../work/tenant-fence.ts';
 import type { UnitOfWork } from '../../../work/unit-of-work.ts';
 import { Workers } from '../../../work/workers.ts';
 import type { AdministeredSagas } from '../admin/administration.ts';
 import { isSagaId } from '../model/input-checks.ts';
+import { tenantOfShardedSaga } from '../model/start-rules.ts';
 import type { BegunSaga } from '../model/stored-saga.ts';
 import { CodeVersions } from '../store/code-versions.ts';
 import { sagaIds } from '../store/earlier-ids.ts';
@@ -62,6 +66,7 @@ export class ServiceSagas {
 	readonly resumer: SagaResumer;
 	readonly administered: AdministeredSagas;
 	readonly #database: Database;
+	readonly #fence: TenantFence | undefined;
 	readonly #ids: TenantIds;
 	readonly #results: DeferredResults;
 	readonly #handleParts: HandleParts;
@@ -123,6 +128,7 @@ export class ServiceSagas {
 		const owned = { ...common, workers, runner, count };
 		const starter = new SagaStarter({ ...owned, callers, recorder, released });
 		this.#database = database;
+		this.#fence = unit.fence;
 		this.#ids = ids;
 		this.#results = callers.deferredResults;
 		this.#results.findFailure = (call) => starter.findFailure(call);
@@ -146,8 +152,8 @@ export class ServiceSagas {
 		};
 		const ofTransactions = { ...common, starter, commands: this.#handleParts.commands, wakeAll };
 		unit.join({
-			begin: (context, session, _t, nesting) =>
-				new SagaTransaction(ofTransactions, context, session, nesting),
+			begin: (context, session, _t, nesting, fenced) =>
+				new SagaTransaction(ofTransactions, context, session, nesting, fenced),
 		});
 		database.onNotify((message) => {
 			// An empty message means that any other one may have been lost.
@@ -164,6 +170,7 @@ export class ServiceSagas {
 	run(call: CallContext, work: (s: unknown) => unknown): unknown {
 		const current = this.#attempts.get(call);
 		if (current !== undefined) return orchestrate(call, current, work, this.#handleParts);
+		if (this.#fence !== undefined) tenantOfShardedSaga(call.service, ownerOf(call));
 		return this.#starter.beginCall(call);
 	}
 
@@ -174,26 +181,43 @@ export class ServiceSagas {
 		context: Context,
 	): Promise<unknown> {
 		if (!isSagaId(id)) throw sagaNotFound(command, id);
-		const found = await this.#ids.resolve(separateReads(this.#database), whose, id);
-		return awaitResult(this.#handleParts.versions.get(command.name) as ServedVersions, found.id, {
-			database: this.#database,
-			results: this.#results,
-			cipher: this.#checkParts.cipher,
-			context,
+		return this.#onShardOf(whose, context, async () => {
+			const found = await this.#ids.resolve(separateReads(this.#database), whose, id);
+			return awaitResult(this.#handleParts.versions.get(command.name) as ServedVersions, found.id, {
+				database: this.#database,
+				results: this.#results,
+				cipher: this.#checkParts.cipher,
+				context,
+			});
 		});
 	}
 
 	/** Implements `sagaStatus`. */
 	async status(id: string, whose: Owner): Promise<SagaStatus | undefined> {
 		if (!isSagaId(id)) return undefined;
-		return this.#database.snapshot(async (session) =>
-			readStatus(session, (await this.#ids.resolve(session, whose, id)).id),
+		return this.#onShardOf(whose, currentContext(), () =>
+			this.#database.snapshot(async (session) =>
+				readStatus(session, (await this.#ids.resolve(session, whose, id)).id),
+			),
 		);
 	}
 
 	/** See `findLiving`. */
 	living(ids: readonly string[]): Promise<readonly string[]> {
-		return this.#database.snapshot((session) => findLiving(session, ids));
+		const find = () => this.#database.snapshot((session) => findLiving(session, ids));
+		const fence = this.#fence;
+		if (fence === undefined) return find();
+		const tenants = [...new Set(ids.map(tenantOfId))];
+		return tenants.reduce((read, tenant) => () => fence.about(tenant, read), find)();
+	}
+
+	#onShardOf<T>(whose: Owner, context: Context | undefined, read: () => Promise<T>): Promise<T> {
+		if (this.#fence === undefined) return read();
+		const { name } = this.#database;
+		const tenant = tenantOfShardedSaga(name, whose);
+		if (tenant === (context?.principal?.tenant ?? tenant)) return this.#fence.about(tenant, read);
+		const message = `'${name}' is sharded, so a call of one tenant cannot read the saga of another.`;
+		throw new FlotillaError('FLOTILLA_CROSS_SHARD', message);
 	}
 
 	/** Wakes those in this process that wait for a saga. */

@@ -19,6 +19,7 @@ import type { Database, SqlSession } from '../../../host/database.ts';
 import type { Limits } from '../../../limits.ts';
 import type { SignalOutcome, StartedSaga } from '../../../service/saga-control.ts';
 import { boundMembers } from '../../../work/bound-members.ts';
+import type { FencedRun } from '../../../work/tenant-fence.ts';
 import type { TransactionRun } from '../../../work/transaction-part.ts';
 import { sagaLimits } from '../limits.ts';
 import {
@@ -28,6 +29,7 @@ import {
 	parentOption,
 	storedInput,
 } from '../model/input-checks.ts';
+import { tenantOfShardedSaga } from '../model/start-rules.ts';
 import type { OwnedSaga } from '../model/stored-saga.ts';
 import { storedValue } from '../model/stored-value.ts';
 import { compensateSagas } from '../store/interventions.ts';
@@ -60,6 +62,7 @@ export class SagaTransaction implements TransactionRun {
 	readonly #context: Context;
 	readonly #session: SqlSession;
 	readonly #nesting: Nesting;
+	readonly #fenced: FencedRun | undefined;
 	readonly #started: OwnedSaga[] = [];
 	/** Rejects if any call has failed, which then fails the transaction. */
 	#last: Promise<unknown> | undefined;
@@ -71,7 +74,9 @@ export class SagaTransaction implements TransactionRun {
 		context: Context,
 		session: SqlSession,
 		nesting: Nesting,
+		fenced: FencedRun | undefined,
 	) {
+		this.#fenced = fenced;
 		this.#parts = parts;
 		this.#context = context;
 		this.#session = session;
@@ -83,9 +88,9 @@ export class SagaTransaction implements TransactionRun {
 					this.#start(command, input, options),
 			),
 			signal: (id: string, name: string, data?: unknown, options?: TenantOptions) =>
-				this.#signal(id, { name, data }, ownerOf(context, options)),
+				this.#signal(id, { name, data }, this.#ownerOf(options)),
 			cancelSaga: (id: string, reason = 'it was cancelled.', options?: TenantOptions) =>
-				this.#cancel(id, reason, ownerOf(context, options)),
+				this.#cancel(id, reason, this.#ownerOf(options)),
 		};
 	}
 
@@ -109,6 +114,12 @@ export class SagaTransaction implements TransactionRun {
 		if (this.#wakes) this.#parts.wakeAll();
 	}
 
+	#ownerOf(options: TenantOptions | undefined): Owner {
+		const whose = ownerOf(this.#context, options);
+		this.#fenced?.name(tenantOfShardedSaga(this.#parts.database.name, whose));
+		return whose;
+	}
+
 	#start(command: Operation, input: unknown, options: StartOptions = {}): Promise<StartedSaga> {
 		const { starter, limits } = this.#parts;
 		const subject = `The saga ${command.address} did not start`;
@@ -122,7 +133,7 @@ export class SagaTransaction implements TransactionRun {
 			);
 		const { id, [parentOption]: parent } = options;
 		if (id !== undefined) checkSagaId(id, subject);
-		const whose = ownerOf(this.#context, options);
+		const whose = this.#ownerOf(options);
 		const wanted = { id, whose, command, parent, ...storedInput(command, input, limits, subject) };
 		return this.#inTurn(subject, async () => {
 			const { saga, isNew } = await starter.insert(this.#session, this.#context, wanted);

@@ -1,0 +1,7 @@
+// The parts of shards that commands and the simulator use.
+
+export { abortMove, checkMove, type MoveParts, moveTenant } from './features/shards/move/move.ts';
+export type { MoveProgress, MoveStep } from './features/shards/move/progress.ts';
+export { prepareShard } from './features/shards/runner/prepare.ts';
+export { readMap, readPlacement, type ShardMap } from './features/shards/store/map.ts';
+export { onOwnShard, shardNumbers } from './run/shard-options.ts';

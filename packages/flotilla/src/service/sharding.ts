@@ -1,0 +1,9 @@
+import type { FeatureValue } from './uses.ts';
+
+/** A result of `byTenant()` from `flotilla/shards`. */
+export interface Sharding extends FeatureValue {
+	readonly '~flotilla': 'sharding';
+	readonly column: string;
+	readonly unsharded: readonly string[];
+	readonly uniquePerShard: readonly string[];
+}

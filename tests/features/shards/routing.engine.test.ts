@@ -69,6 +69,20 @@ test('calls, events, jobs and signals reach the shard of their tenant', { skip }
 		}
 	});
 
+	await t.test("a webhook's error comes from the shard of the tenant that it names", async () => {
+		const { approveKnown } = caller.client(Accounts).try;
+		for (const tenant of tenants) {
+			const outcomes = [
+				await approveKnown({ id: 'loan', tenant }),
+				await approveKnown({ id: 'none', tenant }),
+			];
+			assert.deepEqual(
+				outcomes.map(({ ok }) => ok),
+				[true, false],
+			);
+		}
+	});
+
 	await t.test('the guards let transactions share their commits', async () => {
 		for (const service of ['accounts', 'statements'])
 			assert.deepEqual(await (await shards.databaseOf(service, 2)).sharingObstacles?.(), []);

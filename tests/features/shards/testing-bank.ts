@@ -23,9 +23,10 @@ export const Accounts = contract('accounts', {
 		loan: { input: Id, auth: 'user' },
 		/** A webhook, which has no tenant. */
 		approve: { input: OfTenant, output: z.string() },
-		/** These two misbehave. */
+		/** The same, but only for a loan that has been requested. */
+		approveKnown: { input: OfTenant, errors: { unknown: z.object({}) } },
+		/** Misbehaves. */
 		depositFor: { input: OfTenant, auth: 'user' },
-		approveFor: { input: OfTenant, auth: 'user' },
 		payInterest: {},
 	},
 	events: { deposited: { data: Entry, key: 'account' } },
@@ -104,8 +105,11 @@ export function bank({ isSharded = true, interestEveryMs }: BankOptions = {}): A
 				approve: ({ id, tenant }) => tx((t) => t.signal(id, 'approved', null, { tenant })),
 				depositFor: ({ id, tenant }) =>
 					tx(async (t) => void (await t.run`insert into accounts values (${tenant}, ${id}, 0)`)),
-				approveFor: ({ id, tenant }) =>
-					tx(async (t) => void (await t.signal(id, 'approved', null, { tenant }))),
+				approveKnown: ({ id, tenant }, { errors }) =>
+					tx(async (t) => {
+						if ((await t.signal(id, 'approved', null, { tenant })) === 'early')
+							throw errors.unknown({});
+					}),
 				payInterest: (_, { scheduledAt }) =>
 					tx(async (t) => {
 						const id = String(scheduledAt?.getTime());

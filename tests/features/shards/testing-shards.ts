@@ -26,12 +26,13 @@ export interface Places {
 /** Shards in separate schemas of the shared server, which are dropped at the end, or on the given servers. */
 export class Shards implements AsyncDisposable {
 	readonly places: Places;
-	readonly directory: string = mkdtempSync(join(tmpdir(), 'shards-'));
+	readonly directory: string;
 	readonly #fleets: Fleet[] = [];
 	readonly #databases = new Map<string, Promise<Database>>();
 	readonly #isOwner: boolean;
 
-	constructor(given: number | Places) {
+	constructor(given: number | Places, directory = mkdtempSync(join(tmpdir(), 'shards-'))) {
+		this.directory = directory;
 		this.#isOwner = typeof given === 'number';
 		this.places =
 			typeof given === 'number'

@@ -441,13 +441,16 @@ export class CallPipeline implements CallOwner {
 
 /** Whether a call of a sharded service was routed here, or comes from that service's own work on this shard. */
 function isOnItsShard(
-	{ service }: Operation,
+	{ service, version }: Operation,
 	parent: Context | undefined,
 	options: InvokeOptions | undefined,
 ): boolean {
 	const remote = options?.remote;
-	if (remote === undefined) return parent instanceof CallContext && parent.service === service;
-	return remote.isQueued !== true || remote.isOfThisShard === true;
+	if (remote !== undefined) return remote.isQueued !== true || remote.isOfThisShard === true;
+	if (!(parent instanceof CallContext) || parent.service !== service) return false;
+	// A call without a tenant may name another one than its caller. An older version only passes its call on.
+	const isForwarded = parent.operation.version !== version;
+	return parent.principal?.tenant !== undefined || parent.isShardWide || isForwarded;
 }
 
 /** Checks the mesh's rules before each item, so that a stream ends when its caller loses permission. */

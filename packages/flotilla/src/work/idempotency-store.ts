@@ -128,6 +128,14 @@ export async function insertRecord(
 	return changes > 0;
 }
 
+/** Makes the record of a caller without a tenant move with one. */
+export function assignRecord(session: SqlSession, { scope, key }: RecordKey, tenant: string): void {
+	issue(
+		session,
+		sql`update flotilla_once set tenant = ${tenant} where scope = ${scope} and key = ${key}`,
+	);
+}
+
 /** Gives a delegated command its final record. */
 export function replaceRecord(
 	session: SqlSession,

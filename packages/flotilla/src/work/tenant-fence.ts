@@ -24,6 +24,8 @@ export interface TenantFence {
 	admit(context: Pick<Context, 'principal' | 'isShardWide'>): Promise<unknown>;
 	/** Reads the platform's rows of a tenant. The outcome counts only if the tenant has been here all the time. */
 	about<T>(tenant: string | undefined, read: () => Promise<T>): Promise<T>;
+	/** The same for a tenant that the code of a context has named: see `FencedRun.name`. */
+	aboutNamed<T>(context: Context, tenant: string, read: () => Promise<T>): Promise<T>;
 }
 
 /** Called for each run of a transaction's function. */

@@ -151,7 +151,8 @@ export class JobBatch {
 		if (options.allTenants) reject('so no key can order the jobs of all tenants');
 		if (tenant === undefined && job.service === sender && context.isShardWide !== true)
 			reject('and a job without a tenant would see only one shard');
-		if (job.orderingKey !== undefined) fenced.name(tenant);
+		// Each shard runs a schedule, so one that served the tenants of others would do so several times.
+		if (job.orderingKey !== undefined || context.isShardWide) fenced.name(tenant);
 	}
 }
 

@@ -6,7 +6,6 @@ import { type Owner, ownerOf, tenantOfId } from '../../../context/tenant-ids.ts'
 import type { Operation } from '../../../contract/compile-operations.ts';
 import { TenantIds } from '../../../database/migrations/tenant-ids.ts';
 import { separateReads } from '../../../database/session/single-statement.ts';
-import { FlotillaError } from '../../../errors/flotilla-error.ts';
 import type { Database } from '../../../host/database.ts';
 import type { FeatureParts, WithMiddleware } from '../../../service/feature.ts';
 import { loggerOf } from '../../../service/running-service.ts';
@@ -213,11 +212,9 @@ export class ServiceSagas {
 
 	#onShardOf<T>(whose: Owner, context: Context | undefined, read: () => Promise<T>): Promise<T> {
 		if (this.#fence === undefined) return read();
-		const { name } = this.#database;
-		const tenant = tenantOfShardedSaga(name, whose);
-		if (tenant === (context?.principal?.tenant ?? tenant)) return this.#fence.about(tenant, read);
-		const message = `'${name}' is sharded, so a call of one tenant cannot read the saga of another.`;
-		throw new FlotillaError('FLOTILLA_CROSS_SHARD', message);
+		const tenant = tenantOfShardedSaga(this.#database.name, whose);
+		if (context === undefined) return this.#fence.about(tenant, read);
+		return this.#fence.aboutNamed(context, tenant, read);
 	}
 
 	/** Wakes those in this process that wait for a saga. */

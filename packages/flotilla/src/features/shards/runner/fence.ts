@@ -1,12 +1,11 @@
 import type { CallContext } from '../../../call/call-context.ts';
 import type { Context } from '../../../context/context.ts';
-import { issue } from '../../../database/session/issue.ts';
-import { sql } from '../../../database/statements/sql.ts';
 import { errorTable } from '../../../errors/error-table.ts';
 import { FlotillaError, isFlotillaError } from '../../../errors/flotilla-error.ts';
 import { redirectIn, wrongShard } from '../../../errors/wrong-shard.ts';
 import type { Database, SqlSession } from '../../../host/database.ts';
 import { homeShard } from '../../../host/registry.ts';
+import { assignRecord } from '../../../work/idempotency-store.ts';
 import type { EnterFence, FencedRun, TenantFence } from '../../../work/tenant-fence.ts';
 import { gateOf, isStrangerError, passGate, readGate, schedulesGate } from '../store/gates.ts';
 import type { ServedShard } from './served-shard.ts';
@@ -24,6 +23,8 @@ export class Fence implements TenantFence {
 	readonly shard: number;
 	readonly #served: ServedShard;
 	readonly #database: Database;
+	/** The tenant that each call or delivery for nobody has named. Its later transactions, such as that for its error, stay with it. */
+	readonly #named = new WeakMap<Context, string | null>();
 
 	constructor(served: ServedShard, database: Database, shard: number) {
 		this.#served = served;
@@ -52,7 +53,18 @@ export class Fence implements TenantFence {
 			return read();
 		}
 		const version = await this.#served.admit(tenant);
-		return read().finally(() => this.#verify(tenant, version));
+		try {
+			return await read();
+		} finally {
+			await this.#verify(tenant, version);
+		}
+	}
+
+	async aboutNamed<T>(context: Context, tenant: string, read: () => Promise<T>): Promise<T> {
+		const acting = context.outer ?? context;
+		if (acting.isShardWide) await this.#requireHere(tenant);
+		else this.#bind(acting, tenant);
+		return this.about(tenant, read);
 	}
 
 	/** Runs a call. One that only asks for the record of an earlier attempt must not miss it on a shard that its tenant has left. */
@@ -85,82 +97,89 @@ export class Fence implements TenantFence {
 	}
 
 	async transaction<T>(context: Context, run: (enter: EnterFence) => Promise<T>): Promise<T> {
-		const tenant = context.principal?.tenant;
-		if (tenant === undefined) return this.#withoutTenant(context, run);
-		const version = await this.#served.admit(tenant);
+		if (context.isShardWide) return this.#forShard(run);
+		const tenant = this.#tenantOf(context);
+		const version = tenant ? await this.#served.admit(tenant) : undefined;
 		try {
-			return await run((session) => this.#enter(context, session, new Set([tenant])));
+			return await run((session) => this.#enter(context, session));
 		} catch (error) {
 			if (isUnrelated(error)) throw error;
-			await this.#verify(tenant, version);
+			if (tenant) await this.#verify(tenant, version as number);
+			// It has named its tenant only now, so nothing says that the tenant was here.
+			else if (this.#tenantOf(context)) return this.transaction(context, run);
 			throw this.#explained(error);
 		}
 	}
 
-	/** The transaction learns its tenants as it runs. If one of them has not been seen before, it runs once more. */
-	async #withoutTenant<T>(context: Context, run: (enter: EnterFence) => Promise<T>): Promise<T> {
-		const served = this.#served;
-		const before = context.isShardWide ? await served.readGate(schedulesGate) : undefined;
-		if (before?.state === 'closed') throw this.#changed(undefined);
+	#enter(context: Context, session: SqlSession): FencedRun {
+		const isForNobody = context.principal?.tenant === undefined;
+		return {
+			statements: isForNobody ? this.#withoutSql(session) : session,
+			name: (tenant) => this.#bind(context, tenant ?? null),
+			write: (record) => {
+				const tenant = this.#tenantOf(context);
+				if (!tenant) return this.#requireHome();
+				passGate(session, gateOf(tenant), this.#database.dialect);
+				// A retry follows that tenant, so the record must too.
+				if (isForNobody && record !== undefined) assignRecord(session, record, tenant);
+			},
+		};
+	}
+
+	/** If a tenant that it names has not been seen before, the transaction runs once more. */
+	async #forShard<T>(run: (enter: EnterFence) => Promise<T>): Promise<T> {
+		const { dialect } = this.#database;
+		const before = await this.#served.readGate(schedulesGate);
+		if (before?.state !== 'open') throw this.#changed(undefined);
+		const named = new Set<string>();
+		const enter: EnterFence = (session) => {
+			named.clear();
+			return {
+				statements: session,
+				name: (tenant) => void (tenant !== undefined && named.add(tenant)),
+				write: () => {
+					for (const gate of [schedulesGate, ...[...named].map(gateOf)])
+						passGate(session, gate, dialect);
+				},
+			};
+		};
 		for (let isLast = false; ; isLast = true) {
-			const named = new Set<string | undefined>();
 			try {
-				return await run((session) => {
-					named.clear();
-					return this.#enter(context, session, named);
-				});
+				return await run(enter);
 			} catch (error) {
 				if (isUnrelated(error)) throw error;
-				if (before && (await served.readGate(schedulesGate))?.version !== before.version)
-					throw this.#changed(undefined);
+				const after = await this.#served.readGate(schedulesGate);
+				if (after?.version !== before.version) throw this.#changed(undefined);
 				if (!isStrangerError(error)) throw error;
-				for (const tenant of named) await this.#admitNamed(context, tenant);
+				for (const tenant of named) await this.#requireHere(tenant);
 				if (isLast || named.size === 0) throw this.#explained(error);
 			}
 		}
 	}
 
-	async #admitNamed({ isShardWide }: Context, tenant: string | undefined): Promise<void> {
-		if (tenant === undefined) return;
+	/** A call can follow a tenant to another shard. A schedule cannot. */
+	async #requireHere(tenant: string): Promise<void> {
 		this.#served.forget(tenant);
 		try {
 			await this.#served.admit(tenant);
 		} catch (error) {
-			// A call can follow the tenant. A schedule cannot.
-			if (!isShardWide || redirectIn(error, this.#database.name)?.shard === undefined) throw error;
+			if (redirectIn(error, this.#database.name)?.shard === undefined) throw error;
 			throw this.#crossShard(
-				`a schedule cannot use an id or a key of '${tenant}', which is on another shard`,
+				`a schedule runs on each shard, and cannot work for '${tenant}' of another`,
 			);
 		}
 	}
 
-	#enter(context: Context, session: SqlSession, named: Set<string | undefined>): FencedRun {
-		const { dialect } = this.#database;
-		const { isShardWide = false } = context;
-		const isForNobody = named.size === 0 && !isShardWide;
-		return {
-			statements: isForNobody ? this.#withoutSql(session) : session,
-			name: (tenant) => {
-				if (!isShardWide && named.size > 0 && !named.has(tenant))
-					throw this.#crossShard('a transaction can use the ids and keys of only one tenant');
-				named.add(tenant);
-			},
-			write: (record) => {
-				const tenants = [...named].filter((tenant) => tenant !== undefined);
-				if (isShardWide) passGate(session, schedulesGate, dialect);
-				for (const tenant of tenants) passGate(session, gateOf(tenant), dialect);
-				if (!isForNobody) return;
-				if (tenants.length === 0) this.#requireHome();
-				else if (record !== undefined) {
-					// A retry follows that tenant, so the record must too.
-					const { scope, key } = record;
-					issue(
-						session,
-						sql`update flotilla_once set tenant = ${tenants[0]} where scope = ${scope} and key = ${key}`,
-					);
-				}
-			},
-		};
+	/** `null` if work for nobody has named the ids of callers without a tenant. */
+	#tenantOf(context: Context): string | null | undefined {
+		return context.principal?.tenant ?? this.#named.get(context);
+	}
+
+	#bind(context: Context, tenant: string | null): void {
+		const own = this.#tenantOf(context);
+		if (own === undefined) this.#named.set(context, tenant);
+		else if (own !== tenant)
+			throw this.#crossShard('a call can use the ids and keys of only one tenant');
 	}
 
 	/** Rejects if the gate of a tenant has changed. */

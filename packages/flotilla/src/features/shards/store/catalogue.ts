@@ -58,22 +58,22 @@ const inSqlite = sql`
 		'name', c.name,
 		'id', '"' || replace(c.name, '"', '""') || '"',
 		'isPartitioned', json('false'),
-		'columns', (select json_group_array(name) from pragma_table_xinfo(c.name) where hidden = 0),
-		'nullable', (select json_group_array(name) from pragma_table_xinfo(c.name) where not "notnull" and not pk),
-		'keys', (
+		'columns', json((select json_group_array(name) from pragma_table_xinfo(c.name) where hidden = 0)),
+		'nullable', json((select json_group_array(name) from pragma_table_xinfo(c.name) where not "notnull" and not pk)),
+		'keys', json((
 			select json_group_array(json_object('name', name, 'columns', json(columns))) from (
 				select i.name, (select json_group_array(name) from pragma_index_info(i.name)) as columns
 				from pragma_index_list(c.name) as i where i."unique" and i.origin <> 'pk'
-				union all select c.name || '_pkey', json_group_array(name) from pragma_table_info(c.name) where pk having count(*) > 0)),
-		'references', (
+				union all select c.name || '_pkey', json_group_array(name) from pragma_table_info(c.name) where pk having count(*) > 0))),
+		'references', json((
 			select json_group_array(json_object('table', target, 'pairs', json(pairs))) from (
 				select f."table" as target, json_group_array(json_array(f."from",
 					coalesce(f."to", (select name from pragma_table_info(f."table") where pk = f.seq + 1)))) as pairs
-				from pragma_foreign_key_list(c.name) as f group by f.id)),
+				from pragma_foreign_key_list(c.name) as f group by f.id))),
 		'outsiders', json('[]'),
-		'triggers', (
+		'triggers', json((
 			select json_group_array(name) from sqlite_schema
-			where type = 'trigger' and tbl_name = c.name and substr(name, 1, 15) <> 'flotilla_guard_'),
+			where type = 'trigger' and tbl_name = c.name and substr(name, 1, 15) <> 'flotilla_guard_')),
 		'isGuarded', json(case when exists (
 			select 1 from sqlite_schema where type = 'trigger' and tbl_name = c.name and substr(name, 1, 15) = 'flotilla_guard_'
 		) then 'true' else 'false' end)

@@ -40,6 +40,7 @@ import { bench as queue } from './queue.ts';
 import { bench as remoteCall } from './remote-call.ts';
 import { bench as saga } from './saga.ts';
 import { bench as scale } from './scale.ts';
+import { bench as shards } from './shards.ts';
 import { bench as simulator } from './simulator.ts';
 import { bench as subscribe } from './subscribe.ts';
 import { bench as telemetry } from './telemetry.ts';
@@ -50,6 +51,7 @@ const benches: readonly (Bench | Survey)[] = [
 	checkoutSqlite,
 	everyday,
 	scale,
+	shards,
 	localCall,
 	remoteCall,
 	balancing,

@@ -5,6 +5,8 @@ import { currentContext } from '../../context/current.ts';
 import { type Owner, ownerOf } from '../../context/tenant-ids.ts';
 import type { Contract } from '../../contract/contract.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
+import { wrongShard } from '../../errors/wrong-shard.ts';
+import { serviceName } from '../../host/registry.ts';
 import type { EventReaderOptions, RecordedEvent } from '../../service/event-stream.ts';
 import { type FeatureInstance, type FeatureParts, feature } from '../../service/feature.ts';
 import type { Service } from '../../service/service.ts';
@@ -37,6 +39,16 @@ function readerOf(context: Context | undefined, options: EventReaderOptions): Ow
 	return hasCaller ? owner : { ...owner, isStated: true };
 }
 
+/** A reader of an earlier release names no shard, and would take one log for all. */
+function checkShard(own: number, fields: Fields): void {
+	const service = serviceName(text(fields, 'emitter'));
+	const shard = optional(fields, 'shard', whole);
+	if (shard === own) return;
+	if (shard !== undefined) throw wrongShard({ service, tenant: undefined, shard });
+	const message = `'${service}' is sharded, and '${fields.reader}' runs on a release of Flotilla that cannot read the logs of shards.`;
+	throw new FlotillaError('FLOTILLA_CONFIGURATION', message);
+}
+
 class Streams implements FeatureInstance {
 	readonly handlers: Readonly<Record<string, PeerHandler>> = {
 		'log-page': this.#handler((log, fields) =>
@@ -51,7 +63,10 @@ class Streams implements FeatureInstance {
 		'log-head': this.#handler((log, fields) => {
 			const position = optional(fields, 'known', whole);
 			const epoch = optional(fields, 'epoch', text);
-			return log.head(position === undefined ? undefined : { position, epoch });
+			return log.head(
+				position === undefined ? undefined : { position, epoch },
+				optional(fields, 'shards', whole),
+			);
 		}),
 		'log-position': this.#handler(async (log, fields) =>
 			fields.place === undefined
@@ -134,6 +149,10 @@ class Streams implements FeatureInstance {
 			checkServes(peer, text(fields, 'reader'), 'read events for it');
 			checkReads(this.#parts.peers.mesh, text(fields, 'reader'), text(fields, 'emitter'));
 			const log = this.#logs.get(text(fields, 'emitter'));
+			if (log?.fence !== undefined) {
+				checkShard(log.fence.shard, fields);
+				return JSON.stringify({ ...(await result(log, fields)), isSharded: true });
+			}
 			if (log !== undefined) return JSON.stringify(await result(log, fields));
 			const message = `${fields.emitter} does not run in this process, or has no log.`;
 			throw new FlotillaError('FLOTILLA_UNAVAILABLE', message);

@@ -1,7 +1,10 @@
 import type { Contract } from '../../contract/contract.ts';
 import { errorTable } from '../../errors/error-table.ts';
 import { isFlotillaError } from '../../errors/flotilla-error.ts';
+import { redirectIn } from '../../errors/wrong-shard.ts';
 import type { Clock } from '../../host/clock.ts';
+import { InFlight } from '../../host/in-flight.ts';
+import { homeShard, onShard } from '../../host/registry.ts';
 import type { Peers } from '../../transport/discovery/peers.ts';
 import {
 	type Fields,
@@ -14,6 +17,7 @@ import {
 	whole,
 } from '../../transport/fields.ts';
 import { malformed } from '../../transport/frame.ts';
+import type { Arrival } from '../events/model/arrivals.ts';
 import type { Epoch, Mark } from '../events/model/epochs.ts';
 import { streamingLimits } from './limits.ts';
 import type { Page, PageEvent, PageRequest } from './log-pages.ts';
@@ -24,6 +28,8 @@ export interface FollowedLogParts {
 	readonly emitter: Pick<Contract, 'name' | 'version'>;
 	readonly peers: Peers;
 	readonly clock: Clock;
+	/** Default: the first, which is the whole log of a service that is not sharded. */
+	readonly shard?: number;
 }
 
 /** Whether an error means that a service or its database is unavailable, so that a later attempt may succeed. */
@@ -36,6 +42,11 @@ export function isTransient(error: unknown): boolean {
  * requests for pages, so a thousand live streams cost the database as much as one.
  */
 export class FollowedLog {
+	readonly shard: number;
+	/** For the first shard: all shards of its service, as they were last heard of. */
+	shards: readonly number[] = [homeShard];
+	readonly #others = new Map<number, FollowedLog>();
+	readonly #onShards = new InFlight<() => void>();
 	readonly #parts: FollowedLogParts;
 	readonly #pages = new Map<string, Promise<Page>>();
 	#head: Mark | undefined;
@@ -43,6 +54,38 @@ export class FollowedLog {
 
 	constructor(parts: FollowedLogParts) {
 		this.#parts = parts;
+		this.shard = parts.shard ?? homeShard;
+	}
+
+	/** Whether its service is known to be sharded. That of another app shows it with its first response. */
+	get isSharded(): boolean {
+		return this.#parts.peers.routes.isSharded(this.#parts.emitter.name);
+	}
+
+	/** The log of a shard of the same service. */
+	ofShard(shard: number): FollowedLog {
+		if (shard === this.shard) return this;
+		return this.#others.getOrInsertComputed(
+			shard,
+			() => new FollowedLog({ ...this.#parts, shard }),
+		);
+	}
+
+	/** Calls `listener` when `shards` has grown, before `head` changes. */
+	onShards(listener: () => void): Disposable {
+		this.#onShards.add(listener);
+		return { [Symbol.dispose]: () => void this.#onShards.delete(listener) };
+	}
+
+	/** Brings `shards` up to date. */
+	async findShards(): Promise<void> {
+		this.#heard(await this.#ask('log-head', {}));
+	}
+
+	#heard({ shards }: Fields): void {
+		if (!Array.isArray(shards) || shards.length <= this.shards.length) return;
+		this.shards = shards.map(Number);
+		for (const listener of this.#onShards.values()) listener();
 	}
 
 	/** The end of the log as it was last heard of; `undefined` while the log cannot be reached. */
@@ -52,8 +95,13 @@ export class FollowedLog {
 
 	/** Resolves when `head` may differ from `known`, within some seconds. Never rejects. */
 	changed(known: Mark | undefined): Promise<void> {
-		this.#poll ??= this.#ask('log-head', { known: known?.position, epoch: known?.epoch })
+		this.#poll ??= this.#ask('log-head', {
+			known: known?.position,
+			epoch: known?.epoch,
+			shards: this.shards.length,
+		})
 			.then((result) => {
+				this.#heard(result);
 				this.#head = decodeMark(result);
 			})
 			.catch(() => this.#sleep())
@@ -103,9 +151,20 @@ export class FollowedLog {
 
 	async #ask(handler: string, request: object): Promise<Fields> {
 		const { reader, peers } = this.#parts;
-		const emitter = `${this.#parts.emitter.name}@${this.#parts.emitter.version}`;
-		const body = JSON.stringify({ reader, emitter, ...request });
-		return fieldsOf(await peers.request({ service: emitter }, handler, body));
+		const { name, version } = this.#parts.emitter;
+		const [emitter, { shard, isSharded }] = [`${name}@${version}`, this];
+		const body = JSON.stringify({ reader, emitter, shard, ...request });
+		const learn = (): void => peers.routes.learn({ service: name, tenant: undefined, shard });
+		try {
+			const service = isSharded || shard !== homeShard ? onShard(emitter, shard) : emitter;
+			const response = fieldsOf(await peers.request({ service }, handler, body));
+			if (response.isSharded === true) learn();
+			return response;
+		} catch (error) {
+			if (isSharded || redirectIn(error, name) === undefined) throw error;
+			learn();
+			return this.#ask(handler, request);
+		}
 	}
 }
 
@@ -120,7 +179,18 @@ function decodePage(fields: Fields): Page {
 		head: whole(fields, 'head'),
 		headEpoch: text(fields, 'headEpoch'),
 		epochs: decodeEpochs(fields.epochs),
+		...(fields.arrivals !== undefined && { arrivals: decodeArrivals(fields.arrivals) }),
 	};
+}
+
+function decodeArrivals(arrivals: unknown): readonly Arrival[] {
+	if (!Array.isArray(arrivals) || !arrivals.every(isObject))
+		throw malformed("'arrivals' is not a list of objects");
+	return arrivals.map((one) => ({
+		position: whole(one, 'position'),
+		shard: whole(one, 'shard'),
+		end: whole(one, 'end'),
+	}));
 }
 
 function decodeEpochs(epochs: unknown): readonly Epoch[] {

@@ -12,4 +12,6 @@ export const streamingLimits = {
 	eventTimeSkewMs: 60_000,
 	/** Longest delay between two attempts to read a log that is unavailable. */
 	backoffMaxMs: 500,
+	/** Interval at which a reader looks whether it has read enough of a tenant's former shard to go on with the new one. */
+	arrivalPollMs: 50,
 } as const;

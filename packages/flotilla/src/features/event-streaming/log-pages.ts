@@ -6,8 +6,10 @@ import type { Cryptography } from '../../host/cryptography.ts';
 import type { SqlSession } from '../../host/database.ts';
 import type { Service } from '../../service/service.ts';
 import { eventLimits } from '../events/limits.ts';
+import { type Arrival, arrivalAddress } from '../events/model/arrivals.ts';
 import type { LogExtent } from '../events/model/epochs.ts';
 import type { StoredEvent } from '../events/model/event.ts';
+import { copyPattern } from '../events/model/moved-events.ts';
 import { epochAt, epochsBetween, toEpochs } from '../events/store/epoch-table.ts';
 import { columns, newestPosition, toEvent } from '../events/store/log.ts';
 import { deletedUntil } from '../events/store/log-deletion.ts';
@@ -42,6 +44,8 @@ export interface Page extends LogExtent {
 	readonly until: number;
 	/** The epoch of `head`. */
 	readonly headEpoch: string;
+	/** Only in the log of a sharded service. */
+	readonly arrivals?: readonly Arrival[] | undefined;
 }
 
 /** Reads the next events in one statement. Their number, their bytes and the scanned rows are all bounded. */
@@ -52,7 +56,11 @@ export async function readPage(
 ): Promise<Page> {
 	const { after, events, key, count } = request;
 	const ofKey = key === undefined ? sql`` : sql`and position in (${positionsOfKey(key, request)})`;
-	const wanted = sql`position > ${after} and ${rowsOfEvents(service, events)} ${ofKey}`;
+	const asked = sql`${rowsOfEvents(service, events)} ${ofKey}`;
+	// These readers get the original of each copy, from the log of another shard.
+	const wanted = service.sharded
+		? sql`position > ${after} and (event = ${arrivalAddress} or ${asked} and context not like ${copyPattern})`
+		: sql`position > ${after} and ${asked}`;
 	const scanned =
 		key === undefined ? eventLimits.readBatchSize : streamingLimits.eventsScannedPerKey;
 	// Without `+ 0`, SQLite compiles the statement again for each value of the offset.
@@ -78,7 +86,9 @@ export async function readPage(
 			select ${columns} from flotilla_log where ${wanted} and position <= (select read_until from bounds)
 		) as page on 1 = 1
 		order by page.position`);
-	const stored = rows.filter(({ position }) => position !== null).map(toEvent);
+	const stored = rows
+		.filter(({ position, event }) => position !== null && event !== arrivalAddress)
+		.map(toEvent);
 	const found = await revealPersonal(session, crypto, stored);
 	return {
 		events: found.map((event) =>
@@ -89,6 +99,11 @@ export async function readPage(
 		head: Number(rows[0]?.head),
 		headEpoch: String(rows[0]?.head_epoch),
 		epochs: toEpochs(rows[0]?.epochs),
+		arrivals:
+			service.sharded &&
+			rows
+				.filter(({ event }) => event === arrivalAddress)
+				.map(({ position, data }) => ({ ...JSON.parse(String(data)), position: Number(position) })),
 	};
 }
 

@@ -5,7 +5,9 @@ import { backoffMs } from '../../host/backoff.ts';
 import type { Database, SqlSession } from '../../host/database.ts';
 import { formatLimits } from '../../host/format-limits.ts';
 import type { Host } from '../../host/host.ts';
+import { homeShard } from '../../host/registry.ts';
 import type { Service } from '../../service/service.ts';
+import type { TenantFence } from '../../work/tenant-fence.ts';
 import type { UnitOfWork } from '../../work/unit-of-work.ts';
 import { eventLimits } from '../events/limits.ts';
 import { isSameMark, type Mark } from '../events/model/epochs.ts';
@@ -19,6 +21,8 @@ import { type Head, positionBeforeTime, positionOfEvent, readHead } from './log-
 
 /** The log of a service that runs here, for readers that keep their own cursors. Any instance can serve them. */
 export class ServedLog {
+	/** Present for a sharded service. */
+	readonly fence: TenantFence | undefined;
 	readonly #service: Service;
 	readonly #database: Database;
 	readonly #host: Host;
@@ -26,6 +30,7 @@ export class ServedLog {
 	#isClosed = false;
 
 	constructor(service: Service, unit: UnitOfWork, host: Host) {
+		this.fence = unit.fence;
 		this.#service = service;
 		this.#database = unit.database;
 		this.#host = host;
@@ -49,10 +54,25 @@ export class ServedLog {
 		);
 	}
 
-	/** Resolves with the end of the log when it is not the known one, or after `streamingLimits.longPollMs`. */
-	async head(known: Mark | undefined): Promise<Mark> {
-		const { position, epoch } = await this.#until((head) => !known || !isSameMark(head, known));
-		return { position, epoch };
+	/**
+	 * Resolves with the end of the log when it is not the known one, or after `streamingLimits.longPollMs`. The home shard
+	 * also lists all shards, and responds when their number is not the known one.
+	 */
+	async head(
+		known: Mark | undefined,
+		knownShards?: number,
+	): Promise<Mark & { readonly shards: readonly number[] | undefined }> {
+		const home = this.fence?.shard === homeShard ? this.fence : undefined;
+		let shards: readonly number[] | undefined;
+		const { position, epoch } = await this.#until(async (head) => {
+			shards = await home?.shards();
+			return (
+				!known ||
+				!isSameMark(head, known) ||
+				(shards !== undefined && shards.length !== knownShards)
+			);
+		});
+		return { position, epoch, shards };
 	}
 
 	/** Finds a position that includes an event, or all committed ones. @param place An id, or `latest`. */

@@ -4,11 +4,15 @@ import { runInContext } from '../../context/current.ts';
 import { TraceContext } from '../../context/trace-context.ts';
 import { errorText } from '../../errors/error-text.ts';
 import type { SqlSession } from '../../host/database.ts';
+import { serviceName } from '../../host/registry.ts';
 import { withDefaults } from '../../work/retry-policy.ts';
+import { streamingLimits } from '../event-streaming/limits.ts';
 import type { Page, PageEvent } from '../event-streaming/log-pages.ts';
+import { beforeArrivals } from '../events/model/arrivals.ts';
 import { isSameMark, type Mark, markAt } from '../events/model/epochs.ts';
 import { redacted, splitPersonal } from '../events/model/personal-fields.ts';
 import { readData, upcastEvent } from '../events/model/stored-data.ts';
+import { logName } from '../events/model/token.ts';
 
 import type { Projecting, ProjectionHandler } from './definition.ts';
 import { sessionsOf } from './generation-session.ts';
@@ -90,13 +94,19 @@ export class GenerationWriter {
 				return false;
 			}
 			if (after + 1 < next.first) await this.#checkMayMiss(source, next);
-			page = next;
+			const { cursors } = this.generation;
+			page = beforeArrivals(
+				next,
+				(shard) => cursors[logName(serviceName(source.name), shard)] ?? 0,
+			);
 			this.#cursorTimes.set(source, page.events[0]?.emittedAtMs);
-			isApplied = await this.#attempt(source, page);
+			isApplied = (page !== next && page.until === after) || (await this.#attempt(source, page));
 			const last = page.until === page.head ? undefined : page.events.at(-1);
 			this.#cursorTimes.set(source, last?.emittedAtMs);
 			this.#failures.delete(source);
 			pace.succeeded(page);
+			if (page !== next)
+				pace.dueMs = this.#runtime.host.clock.monotonicMs() + streamingLimits.arrivalPollMs;
 		} catch (error) {
 			this.#failed(source, page, error);
 		}

@@ -1,3 +1,4 @@
+import { homeShard } from '../../host/registry.ts';
 import type { ProjectionProgress } from './admin-contract.ts';
 import { cursorIn, type Generation, isLost } from './generations.ts';
 import type { ProjectionRuntime } from './runtime.ts';
@@ -19,6 +20,8 @@ export async function progressOf(
 	const nowMs = host.clock.wallMs();
 	const lag = { lagPositions: 0, lagSeconds: 0 };
 	for (const { name, log, events } of sources) {
+		// This adds the other shards to `sources`.
+		if (log.isSharded && log.shard === homeShard) await log.findShards().catch(() => {});
 		const after = cursors[name] ?? 0;
 		const page = await log.page({ after, events, count: 1 }).catch(() => undefined);
 		if (page === undefined) return { ...known, error: error ?? `${name} does not respond` };

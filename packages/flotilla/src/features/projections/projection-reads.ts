@@ -3,13 +3,14 @@ import { databaseLimits } from '../../database/limits.ts';
 import { FlotillaError, isFlotillaError } from '../../errors/flotilla-error.ts';
 import type { Clock } from '../../host/clock.ts';
 import type { SqlSession, SqlStatement } from '../../host/database.ts';
+import { homeShard, serviceName } from '../../host/registry.ts';
 import type { Limits } from '../../limits.ts';
 import type { SnapshotRequest } from '../../work/unit-hooks.ts';
 import type { Page } from '../event-streaming/log-pages.ts';
 import { readHead } from '../event-streaming/log-positions.ts';
 import { retryWhileUnavailable } from '../event-streaming/retry-while-unavailable.ts';
 import { type Mark, standingOf } from '../events/model/epochs.ts';
-import { latest, lostMark, parseToken } from '../events/model/token.ts';
+import { latest, logName, lostMark, parseToken } from '../events/model/token.ts';
 import type { GenerationStore } from './generation-store.ts';
 import { type Generation, hasApplied, readable } from './generations.ts';
 import { throwInvalidProjection } from './invalid-projection.ts';
@@ -28,7 +29,7 @@ export interface ProjectionReadsParts {
 	readonly limits: Limits;
 }
 
-/** The places of the tokens of a read, by name of the emitting service. */
+/** The places of the tokens of a read, by name of the log. */
 type Wanted = Readonly<Record<string, readonly Mark[]>>;
 
 /** One run of the function of a `read`. */
@@ -113,8 +114,8 @@ export class ProjectionReads {
 	 * failure of this service. The read does not wait for this check, because the emitter may be unavailable.
 	 */
 	#checkTokens({ after = [] }: SnapshotRequest, reject: (error: FlotillaError) => void): void {
-		for (const { service, place } of [after].flat().map(parseToken)) {
-			const log = this.#logOf(service);
+		for (const { service, shard, place } of [after].flat().flatMap(parseToken)) {
+			const log = this.#logOf(service, shard);
 			if (log === undefined || typeof place === 'string') continue;
 			const { position, epoch } = place;
 			if (position <= (log.head?.position ?? 0) && epoch === log.head?.epoch) continue;
@@ -129,10 +130,11 @@ export class ProjectionReads {
 		}
 	}
 
-	#logOf(service: string): Source['log'] | undefined {
+	#logOf(service: string, shard: number = homeShard): Source['log'] | undefined {
 		return this.#parts.runtimes
 			.flatMap(({ sources }) => sources)
-			.find(({ name }) => name === service)?.log;
+			.find(({ name }) => name === service)
+			?.log.ofShard(shard);
 	}
 
 	/** Turns tokens into positions. Leaves out those of logs from which no projection is derived. */
@@ -151,8 +153,8 @@ export class ProjectionReads {
 		);
 		try {
 			const wanted: Record<string, readonly Mark[]> = {};
-			for (const { service, place } of tokens.map(parseToken)) {
-				const log = this.#logOf(service);
+			for (const { service, shard, place } of tokens.flatMap(parseToken)) {
+				const log = this.#logOf(service, shard);
 				if (log === undefined) continue;
 				const mark =
 					typeof place !== 'string'
@@ -161,7 +163,8 @@ export class ProjectionReads {
 							(await retryWhileUnavailable({ clock, cancellation }, () =>
 								log.position({ place }),
 							)));
-				wanted[service] = [...(wanted[service] ?? []), mark];
+				const name = logName(service, shard);
+				wanted[name] = [...(wanted[name] ?? []), mark];
 			}
 			return wanted;
 		} finally {
@@ -203,8 +206,10 @@ export class ProjectionReads {
 			throw this.#behind(attempt.obstacle);
 		};
 		const generation = readable(all, projection) ?? reject('is still being built');
-		for (const { name } of sources) {
-			const needs = attempt.wanted[name]?.find((mark) => !hasApplied(generation, name, mark));
+		for (const [name, marks] of Object.entries(attempt.wanted)) {
+			// A token may come from a shard that this process has not heard of.
+			if (!sources.some((source) => source.name === serviceName(name))) continue;
+			const needs = marks.find((mark) => !hasApplied(generation, name, mark));
 			if (needs === undefined) continue;
 			attempt.behind = runtime;
 			const has = generation.cursors[name] ?? 0;

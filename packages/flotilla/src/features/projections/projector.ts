@@ -25,7 +25,7 @@ export class Projector {
 	readonly #watched = new Set<Source>();
 	/** When each log was last asked to keep its events, on the monotonic clock. */
 	readonly #heldAtMs = new Map<Source, number>();
-	readonly #lagGauges: readonly LagGauges[];
+	readonly #lagGauges = new Map<Source, LagGauges>();
 	#writers: readonly GenerationWriter[] = [];
 	#loadedAtMs = Number.NEGATIVE_INFINITY;
 	/** Until when it works without the lease, on the monotonic clock. */
@@ -38,7 +38,7 @@ export class Projector {
 		const { store, host, projection, logger } = runtime;
 		const { name, version } = projection;
 		this.#runtime = runtime;
-		this.#lagGauges = runtime.sources.map((source) => lagGaugesOf(runtime, source));
+		for (const source of runtime.sources) this.#lagGauges.set(source, lagGaugesOf(runtime, source));
 		const upcasting = upcastingOf(projection.definition);
 		// The stored name of the lease must not change.
 		this.#lease = onDemandLease(
@@ -206,8 +206,11 @@ export class Projector {
 	}
 
 	#measure(): void {
-		for (const gauges of this.#lagGauges) {
-			const { positions = 0, seconds = 0 } = this.#writers[0]?.lag(gauges.source) ?? {};
+		for (const source of this.#runtime.sources) {
+			const gauges = this.#lagGauges.getOrInsertComputed(source, () =>
+				lagGaugesOf(this.#runtime, source),
+			);
+			const { positions = 0, seconds = 0 } = this.#writers[0]?.lag(source) ?? {};
 			gauges.positions.value = positions;
 			gauges.seconds.value = seconds;
 		}
@@ -220,7 +223,6 @@ function isUnchanged(head: Mark | undefined, known: Mark | undefined): boolean {
 
 /** How far a projection is behind one log. */
 interface LagGauges {
-	readonly source: Source;
 	readonly positions: Gauge;
 	readonly seconds: Gauge;
 }
@@ -236,7 +238,6 @@ function lagGaugesOf(
 	};
 	const gauge = (name: string, help: string) => telemetry.metrics.gauge(name, help, labels);
 	return {
-		source,
 		positions: gauge(
 			'flotilla.projection.lag_positions',
 			'Positions of a log that a projection has yet to read.',

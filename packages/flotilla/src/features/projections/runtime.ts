@@ -12,7 +12,7 @@ import type { ProjectionMoves } from './projection-moves.ts';
 
 /** A log from which a projection is derived. */
 export interface Source {
-	/** The name of the emitting service. */
+	/** A result of `logName`. */
 	readonly name: string;
 	readonly log: FollowedLog;
 	/** The same log, for writing the projection. */
@@ -24,6 +24,7 @@ export interface Source {
 /** A projection in a running process. */
 export interface ProjectionRuntime {
 	readonly projection: Projection;
+	/** It grows when a shard of an emitter is heard of. */
 	readonly sources: readonly Source[];
 	readonly store: GenerationStore;
 	readonly attempts: AttemptLog;

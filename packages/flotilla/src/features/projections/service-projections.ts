@@ -7,6 +7,7 @@ import { loggerOf } from '../../service/running-service.ts';
 import type { Service } from '../../service/service.ts';
 import { requireDatabase } from '../../work/calling-context.ts';
 import { FollowedLog } from '../event-streaming/followed-log.ts';
+import { logName } from '../events/model/token.ts';
 import type { ProjectionProgress } from './admin-contract.ts';
 import { type Projection, projectionsOf } from './definition.ts';
 import { GenerationStore } from './generation-store.ts';
@@ -28,7 +29,7 @@ export class ServiceProjections {
 	readonly store: GenerationStore;
 	readonly #projections: readonly Projection[];
 	readonly #moves: ProjectionMoves;
-	readonly #logs: ReadonlySet<PacedLog>;
+	readonly #logs: () => ReadonlySet<PacedLog>;
 	/** The newest version of each projection. Older ones only keep their tables up to date. */
 	readonly #runtimes: readonly ProjectionRuntime[];
 	readonly #projectors: readonly Projector[];
@@ -45,9 +46,9 @@ export class ServiceProjections {
 		const unit = requireDatabase(units.get(contract.name), contract.name);
 		const store = new GenerationStore(unit.database, host.clock);
 		const sourced = withSources(service, parts);
-		const logs = new Set(sourced.flatMap(({ sources }) => sources.map(({ paced }) => paced)));
+		const logs = () => new Set(sourced.flatMap(({ sources }) => sources.map(({ paced }) => paced)));
 		const moves = new ProjectionMoves(unit, host.clock, () => {
-			for (const log of logs) log.hurry();
+			for (const log of logs()) log.hurry();
 		});
 		const shared = {
 			store,
@@ -148,7 +149,7 @@ export class ServiceProjections {
 	async close(): Promise<void> {
 		this.#isClosed = true;
 		this.#moves.wake();
-		for (const log of this.#logs) log.close();
+		for (const log of this.#logs()) log.close();
 		await Promise.all([
 			this.#sweeper.close(),
 			...this.#projectors.map((projector) => projector.close()),
@@ -173,8 +174,19 @@ function withSources(
 		const events = [...handled].filter((address) =>
 			address.startsWith(`${emitter.name}@${emitter.version}/`),
 		);
-		const paced = new PacedLog({ log, events, clock, intervalMs: limits.projectionIntervalMs });
-		return { emitter, log, paced };
+		const paced = new Map<number, PacedLog>();
+		const pacedOf = (shard: number): PacedLog =>
+			paced.getOrInsertComputed(
+				shard,
+				() =>
+					new PacedLog({
+						log: log.ofShard(shard),
+						events,
+						clock,
+						intervalMs: limits.projectionIntervalMs,
+					}),
+			);
+		return { emitter, log, pacedOf };
 	});
 	return projections.map((projection, place) => {
 		const reject = (reason: string): never =>
@@ -186,14 +198,28 @@ function withSources(
 		)
 			reject('lists it twice');
 		const types = [...projection.handlers.values()].map(({ type }) => type);
-		const sources = [...Map.groupBy(types, (type) => type.service)].map(([name, own]): Source => {
-			const { log, paced } =
+		const sources: Source[] = [];
+		for (const [name, own] of Map.groupBy(types, (type) => type.service)) {
+			const { log, pacedOf } =
 				logs.find(
 					({ emitter }) =>
 						emitter.name === name && own.every(({ version }) => version === emitter.version),
 				) ?? reject(`lacks ${name}@${own[0]?.version} in its needs`);
-			return { name, log, paced, events: own.map(({ address }) => address) };
-		});
+			const events = own.map(({ address }) => address);
+			const addNew = (): void => {
+				for (const shard of log.shards) {
+					const source = {
+						name: logName(name, shard),
+						log: log.ofShard(shard),
+						paced: pacedOf(shard),
+						events,
+					};
+					if (!sources.some((known) => known.name === source.name)) sources.push(source);
+				}
+			};
+			addNew();
+			log.onShards(addNew);
+		}
 		return { projection, sources };
 	});
 }

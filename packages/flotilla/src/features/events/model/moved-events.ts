@@ -10,3 +10,6 @@ export function asCopyFor(context: string, readers: readonly string[]): string {
 export function readersOfCopy(context: string): readonly string[] | undefined {
 	return context.includes('"copyFor":') ? JSON.parse(context).copyFor : undefined;
 }
+
+/** Finds the origins of copies with `like`. */
+export const copyPattern = '%"copyFor":%';

@@ -94,6 +94,7 @@ export class Emitter implements TransactionPart {
 		const token = (): string =>
 			tokenText({
 				service: contract.name,
+				shard: unit.fence?.shard,
 				place: emission.lastId ?? log.events.at(-1)?.id ?? latest,
 			});
 		return {

@@ -42,7 +42,7 @@ import {
 	type Passage,
 	type TenantRows,
 } from './tenant-rows.ts';
-import { copyWaitingEvents, findFailedEvent } from './waiting-events.ts';
+import { copyWaitingEvents, findFailedEvent, markArrival } from './waiting-events.ts';
 
 /** One sharded service, for a tool. Its processes may be running or not. */
 export interface MoveParts {
@@ -309,6 +309,8 @@ class Mover {
 		await copyRows(passage, from, to);
 		await copyRecords(passage, from);
 		await unpack(passage, this.#move, from.dialect);
+		if (this.#parts.service.contract.events.size === 0) return;
+		await markArrival(passage, this.#move, Math.floor(this.#parts.host.clock.wallMs()));
 		await copyWaitingEvents(passage, tenant, from.dialect);
 	}
 

@@ -1,9 +1,11 @@
 import { sql } from '../../../database/statements/sql.ts';
 import type { Dialect, SqlSession } from '../../../host/database.ts';
+import { arrivalAddress } from '../../events/model/arrivals.ts';
 import { asCopyFor, readersOfCopy } from '../../events/model/moved-events.ts';
 import { neverMs } from '../../events/model/parked-key.ts';
 import { appendEvents } from '../../events/store/append.ts';
 import { columns, toEvent } from '../../events/store/log.ts';
+import type { Move } from '../model/move-life.ts';
 import { text } from '../store/sql-text.ts';
 import { hasOrigin } from './parcels.ts';
 import type { Passage } from './tenant-rows.ts';
@@ -49,6 +51,27 @@ export async function copyWaitingEvents(
 		await appendEvents(target, copies, true);
 		copied(copies.length);
 	}
+}
+
+/** Appends the marker that orders the tenant's events for readers of all logs: see `arrivals.ts`. */
+export async function markArrival(
+	{ source, target }: Passage,
+	{ source: shard, version }: Move,
+	nowMs: number,
+): Promise<void> {
+	const { rows } = await source.query(
+		sql`select coalesce(max(position), 0) as last from flotilla_log`,
+	);
+	const data = JSON.stringify({ shard, end: Number(rows[0]?.last) });
+	const marker = {
+		id: `move-${version}`,
+		event: arrivalAddress,
+		orderingKey: arrivalAddress,
+		data,
+		context: '{}',
+		emittedAtMs: nowMs,
+	};
+	await appendEvents(target, [marker], true);
 }
 
 /** Finds a subscriber for which an event of the tenant has failed. An operator would have to decide about it on both shards. */

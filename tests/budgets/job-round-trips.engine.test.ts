@@ -94,6 +94,17 @@ test('many jobs with a job key in one transaction', { skip }, async (t) => {
 		});
 	}
 
+	await t.test('take no statement each if they are new', async () => {
+		const jobs = Array.from({ length: 1_000 }, (_, number) => ({
+			number,
+			jobKey: `many ${number}`,
+		}));
+		const before = proxy.traffic().statements;
+		await client.plan({ jobs });
+		const count = proxy.traffic().statements - before;
+		assert.ok(count < 100, `${count} statements`);
+	});
+
 	await t.test(
 		'leave the same jobs, in the same order for each key, as one at a time',
 		async () => {

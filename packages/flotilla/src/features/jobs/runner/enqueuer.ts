@@ -18,7 +18,7 @@ import { nextMissed } from '../model/schedule.ts';
 import type { StoredTimings } from '../model/stored-timings.ts';
 import { handOver, owesRun } from '../store/handover.ts';
 import { cancelJob, keepJob } from '../store/job-keys.ts';
-import { firstKeyOf, insertIfNew, insertJobs, type PlacedJob } from '../store/queue.ts';
+import { firstKeyOf, insertUnlessTaken, insertJobs, type PlacedJob } from '../store/queue.ts';
 import type { Opening } from '../store/rows.ts';
 import { readReplacedSchedule } from '../store/schedules.ts';
 import { JobBatch, type JobBatchParts } from './batch.ts';
@@ -150,31 +150,46 @@ class JobChanges {
 		await this.#cancelling;
 		for (const independent of independentRuns(jobs)) {
 			this.#insert(independent.filter(({ jobKey }) => jobKey === undefined));
-			await Promise.all(
-				independent.map((job) => job.jobKey !== undefined && this.#put(job, job.jobKey)),
-			);
+			await this.#put(independent.filter(({ jobKey }) => jobKey !== undefined));
 		}
 	}
 
-	async #put(given: NewJob, jobKey: string): Promise<void> {
-		const { database, host } = this.#parts;
-		const job = await this.#withFirstRun(given);
-		const placed = this.#place(job);
-		this.#openings.push(this.#openingOf(placed));
-		let replaced: SqlRow | undefined;
-		// A concurrent transaction may insert the key after the cancellation.
-		while (!(await insertIfNew(this.#session, placed, sharedNow(database, host.clock)))) {
-			if (job.keepsExisting && (await keepJob(this.#session, jobKey, firstKeyOf(job)))) return;
+	/** Inserts jobs with different job keys, in the place of those that have these keys. */
+	async #put(given: readonly NewJob[]): Promise<void> {
+		const { database, host, queueClock } = this.#parts;
+		const jobs = await Promise.all(given.map((job) => this.#withFirstRun(job)));
+		let waiting = jobs.map((job) => this.#place(job));
+		for (const job of waiting) this.#openings.push(this.#openingOf(job));
+		const replaced = new Map<PlacedJob, SqlRow | undefined>();
+		const makeRoom = async (job: PlacedJob): Promise<readonly PlacedJob[]> => {
+			const jobKey = job.jobKey as string;
+			replaced.delete(job);
+			if (job.keepsExisting && (await keepJob(this.#session, jobKey, firstKeyOf(job)))) return [];
 			const { openings, deleted } = await cancelJob(
 				this.#session,
 				jobKey,
 				job.schedule !== undefined,
 			);
 			this.#openings.push(...openings);
-			replaced = deleted;
+			replaced.set(job, deleted);
+			return [job];
+		};
+		// A concurrent transaction may insert a key after its cancellation.
+		while (waiting.length > 0) {
+			const taken = await insertUnlessTaken(
+				this.#session,
+				waiting,
+				sharedNow(database, host.clock),
+			);
+			waiting = (await Promise.all(taken.map(makeRoom))).flat();
 		}
-		if (replaced !== undefined && owesRun(replaced, this.#parts.queueClock.nowMs()))
-			this.#openings.push(...(await handOver(this.#session, replaced)));
+		const owing = [...replaced.values()].filter(
+			(row) => row !== undefined && owesRun(row, queueClock.nowMs()),
+		);
+		for (const openings of await Promise.all(
+			owing.map((row) => handOver(this.#session, row as SqlRow)),
+		))
+			this.#openings.push(...openings);
 	}
 
 	async #withFirstRun(job: NewJob): Promise<NewJob> {

@@ -28,11 +28,25 @@ export function insertJobs(session: SqlSession, jobs: readonly PlacedJob[], now:
 	}
 }
 
-/** Inserts a job, unless one with its job key exists. Returns whether it has. */
-export async function insertIfNew(session: SqlSession, job: PlacedJob, now: Sql): Promise<boolean> {
-	const { changes } = await session.query(sql`
-		${intoJobs} values ${valuesOf(rowOf(job), now)} on conflict (job_key) where job_key is not null do nothing`);
-	return changes > 0;
+/** Inserts jobs with different job keys. Returns those that it has left out, because another job has their key. */
+export async function insertUnlessTaken(
+	session: SqlSession,
+	jobs: readonly PlacedJob[],
+	now: Sql,
+): Promise<readonly PlacedJob[]> {
+	const inserts = [];
+	for (let first = 0; first < jobs.length; first += rowsAtOnce) {
+		const values = jobs.slice(first, first + rowsAtOnce).map((job) => valuesOf(rowOf(job), now));
+		inserts.push(
+			session.query(sql`
+				${intoJobs} values ${commaSeparated(values)} on conflict (job_key) where job_key is not null do nothing
+				returning id`),
+		);
+	}
+	const inserted = new Set(
+		(await Promise.all(inserts)).flatMap(({ rows }) => rows.map(({ id }) => id)),
+	);
+	return jobs.filter(({ id }) => !inserted.has(id));
 }
 
 /** The idempotency key of a new job, or of the first run of a new schedule. */

@@ -21,6 +21,7 @@ import {
 	requestOfQuery,
 	responseTypeFor,
 } from './graphql-request.ts';
+import { costOfSchema, readsOnlySchema } from './introspection.ts';
 import type { BoundOperation } from './operation-plan.ts';
 import { bytesPerUnit } from './prices.ts';
 import { RequestCalls } from './request-calls.ts';
@@ -39,9 +40,12 @@ export class GraphqlHandler {
 	readonly #parts: LastingParts;
 	readonly #documents: Documents;
 	readonly #largestBody: BySender<BodyBounds>;
+	readonly #schema: GraphQLSchema;
+	#schemaCost: Promise<number> | undefined;
 
 	constructor(parts: LastingParts, { schema, introspection }: GraphqlHandlerOptions) {
 		this.#parts = parts;
+		this.#schema = schema;
 		this.#largestBody = largestBody({}, parts.limits);
 		this.#documents = new Documents(schema, { introspection });
 	}
@@ -66,6 +70,10 @@ export class GraphqlHandler {
 		}
 		if (operation.type === OperationTypeNode.SUBSCRIPTION) {
 			return this.#subscribe(context, request, operation);
+		}
+		if (readsOnlySchema(operation)) {
+			this.#schemaCost ??= costOfSchema(this.#schema);
+			cost.allow(await this.#schemaCost);
 		}
 		// After a slow validation or a pause of the process, the first call would queue again, and its rejection would be no 503.
 		request.record.keepsTurn = true;

@@ -22,7 +22,7 @@ export type Charge = (step: CostStep) => FlotillaError | undefined;
 export class RequestCost {
 	/** The effect of a rejection from now on. */
 	effect: Effect = 'none';
-	readonly #max: number;
+	#max: number;
 	readonly #charge: Charge;
 	#spent = 0;
 	/** The cost up to which the request may run without asking again. */
@@ -33,6 +33,15 @@ export class RequestCost {
 		this.#max = max;
 		this.#charge = charge;
 		this.#granted = Math.min(max, fixedLimits.graphqlFreeCost);
+	}
+
+	get spent(): number {
+		return this.#spent;
+	}
+
+	/** Lets the request spend at least this much from now on. */
+	allow(cost: number): void {
+		this.#max = Math.max(this.#max, Math.ceil(this.#spent + cost));
 	}
 
 	/**

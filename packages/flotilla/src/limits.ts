@@ -120,7 +120,7 @@ export const limitTable = {
 			'Timeout for the delivery of an event to another process, and for other internal requests. The event is then delivered again.',
 	},
 	idempotencyRetentionMs: {
-		min: 604_800_000,
+		min: 86_400_000,
 		default: 604_800_000,
 		max: 31_622_400_000,
 		unit: 'ms',

@@ -11,7 +11,7 @@ export interface CallOptions {
 	/** Cancels the call when it aborts. */
 	readonly signal?: AbortSignal;
 	/**
-	 * Identifies this command: 1 to 255 printable ASCII characters. For 7 days a repeated call with the
+	 * Identifies this command: 1 to 255 printable ASCII characters. For 7 days by default, a repeated call with the
 	 * same key and input gets the first result. Default: a new key.
 	 */
 	readonly idempotencyKey?: string;

@@ -442,7 +442,7 @@ function header(name: string, description: string): object {
 const idempotencyKey = {
 	...header(
 		'Idempotency-Key',
-		'For 7 days a repeated request with the same key and input gets the first result.',
+		'For 7 days by default, a repeated request with the same key and input gets the first result.',
 	),
 	schema: { type: 'string', minLength: 1, maxLength: 255 },
 };

@@ -25,7 +25,7 @@ export const formatLimits = {
 	streamItemsAhead: 16,
 	/** Characters of an idempotency key. */
 	idempotencyKeyLength: 255,
-	/** How long every process keeps idempotency records at least: 7 days. Generated keys that are older are rejected. */
+	/** How long every process keeps the idempotency records of work that the platform repeats at least: 7 days. Generated keys that are older are rejected. */
 	idempotencyWindowMs: 604_800_000,
 	/** How far in the future the timestamp of a generated idempotency key may be. */
 	idempotencyKeyAheadMs: 86_400_000,

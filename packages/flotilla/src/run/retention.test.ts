@@ -79,7 +79,7 @@ class AdjustableClock implements Clock {
 	}
 }
 
-async function open() {
+async function open(idempotencyRetentionMs = defaultLimits.idempotencyRetentionMs) {
 	const directory = await mkdtemp(join(tmpdir(), 'flotilla-retention-'));
 	const clock = new AdjustableClock();
 	const host = { ...nodeHost(), clock };
@@ -87,6 +87,7 @@ async function open() {
 		dataDir: directory,
 		host,
 		logLevel: 'error',
+		limits: { idempotencyRetentionMs },
 	});
 	const client = fleet.client(Counter);
 	return {
@@ -168,6 +169,39 @@ test('a generated key is rejected when its result may be gone, and never runs ag
 	clock.aheadMs = defaultLimits.idempotencyRetentionMs - hourMs;
 	assert.equal(await count(key), 1);
 	clock.aheadMs = defaultLimits.idempotencyRetentionMs + hourMs;
+	await sweep();
+	await assert.rejects(count(key), { code: 'FLOTILLA_IDEMPOTENCY_KEY_EXPIRED', effect: 'none' });
+});
+
+test('a short retention frees the keys of outside callers, and none that the platform repeats', async () => {
+	await using world = await open(24 * hourMs);
+	const { clock, count, sweep } = world;
+	const remote = { peer: undefined, depth: 0, priority: undefined };
+	const repeated: InvokeOptions[] = [
+		...(['service', 'job', 'schedule', 'step'] as const).map((kind) => ({
+			idempotencyKey: `flotilla:${kind}:1`,
+			origin: { kind },
+		})),
+		{ idempotencyKey: 'of a handler', remote: { ...remote, depth: 1 } },
+		{ idempotencyKey: 'of a subscriber', remote: { ...remote, priority: 'background' } },
+	];
+	const outside = { idempotencyKey: 'own', peer: undefined };
+	const countAll = () => Array.fromAsync([...repeated, outside], count);
+	assert.deepEqual(await countAll(), [1, 2, 3, 4, 5, 6, 7]);
+	clock.aheadMs = 23 * hourMs;
+	await sweep();
+	assert.deepEqual(await countAll(), [1, 2, 3, 4, 5, 6, 7]);
+	clock.aheadMs = formatLimits.idempotencyWindowMs - hourMs;
+	await sweep();
+	assert.deepEqual(await countAll(), [1, 2, 3, 4, 5, 6, 8]);
+});
+
+test('a generated key never runs again after a short retention has deleted its record', async () => {
+	await using world = await open(24 * hourMs);
+	const { clock, count, sweep } = world;
+	const key = { ...madeNow(clock), peer: undefined };
+	assert.equal(await count(key), 1);
+	clock.aheadMs = 25 * hourMs;
 	await sweep();
 	await assert.rejects(count(key), { code: 'FLOTILLA_IDEMPOTENCY_KEY_EXPIRED', effect: 'none' });
 });

@@ -7,6 +7,7 @@ import { FlotillaError } from '../errors/flotilla-error.ts';
 import { FollowedLog } from '../features/event-streaming/followed-log.ts';
 import { retryWhileUnavailable } from '../features/event-streaming/retry-while-unavailable.ts';
 import type { FeatureInstance, FeatureParts } from '../service/feature.ts';
+import { platformRetentionMs } from '../work/idempotency-record.ts';
 
 /** Reports incidents that happened while no process ran. Each has a harmless cause too, so the process continues. */
 export function startChecks(parts: FeatureParts): FeatureInstance {
@@ -34,8 +35,9 @@ export function startChecks(parts: FeatureParts): FeatureInstance {
 
 /** Warns if there are idempotency records, but none from the last days. */
 async function checkClock({ units, host, telemetry, limits }: FeatureParts): Promise<void> {
-	const fromMs = host.clock.wallMs() - databaseLimits.clockJumpMs;
-	const untilMs = fromMs + limits.idempotencyRetentionMs + 3 * databaseLimits.clockJumpMs;
+	const [nowMs, longestMs] = [host.clock.wallMs(), platformRetentionMs(limits)];
+	const fromMs = nowMs - databaseLimits.clockJumpMs - (longestMs - limits.idempotencyRetentionMs);
+	const untilMs = nowMs + longestMs + 2 * databaseLimits.clockJumpMs;
 	let lastMs = 0;
 	for (const { database } of units.values()) {
 		const newest = sql`select max(expires_at_ms) from flotilla_once`;

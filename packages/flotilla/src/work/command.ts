@@ -20,7 +20,7 @@ import {
 } from './command-record.ts';
 import { checkMayBegin, checkSameResult, type Handler, runHandler } from './command-rules.ts';
 import { DeferredResults, resultDeferred } from './deferred-results.ts';
-import { commandKey, keptUntilMs } from './idempotency-key.ts';
+import { commandKey, keptUntilMs, rejectIfForgotten } from './idempotency-key.ts';
 import type { IdempotencyRecord } from './idempotency-record.ts';
 import { type CommandForms, compareInputs } from './idempotency-record.ts';
 import type { RecordKey } from './idempotency-store.ts';
@@ -210,6 +210,7 @@ export class CommandRunner {
 				this.#host.onState?.('command.replayed');
 				return this.#replay(call, run, recorded);
 			}
+			if (call.origin.atMs !== undefined) rejectIfForgotten(call, this.#host.clock.wallMs());
 		}
 		this.#host.onState?.('command.started');
 		this.#runs.set(call, run);

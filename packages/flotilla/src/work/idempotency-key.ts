@@ -5,8 +5,8 @@ import { identityOf } from '../context/principal.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import type { Cryptography } from '../host/cryptography.ts';
 import { formatLimits } from '../host/format-limits.ts';
-import type { Limits } from '../limits.ts';
-import type { CommandForms } from './idempotency-record.ts';
+import { type Limits, limitTable } from '../limits.ts';
+import { type CommandForms, platformRetentionMs } from './idempotency-record.ts';
 import type { RecordKey } from './idempotency-store.ts';
 
 /**
@@ -16,11 +16,8 @@ import type { RecordKey } from './idempotency-store.ts';
  * may have been used before. A caller's own key has no age, even if it is a UUIDv7: it may be the id of an
  * order from last year.
  */
-export function keptUntilMs(
-	{ idempotencyKey: key, origin, operation }: CallContext,
-	nowMs: number,
-	limits: Limits,
-): number {
+export function keptUntilMs(call: CallContext, nowMs: number, limits: Limits): number {
+	const { idempotencyKey: key, origin, operation } = call;
 	const details = { operation: operation.address };
 	if (!hasGeneratedKey(origin) && !isValidKey(key)) {
 		throw new FlotillaError(
@@ -45,7 +42,33 @@ export function keptUntilMs(
 			{ details },
 		);
 	}
-	return Math.max(nowMs, generatedMs ?? nowMs) + limits.idempotencyRetentionMs;
+	// The sweep asks a holder before it deletes its records.
+	const mayBeShort = origin.holder !== undefined || isFromOutside(call);
+	const retentionMs = mayBeShort ? limits.idempotencyRetentionMs : platformRetentionMs(limits);
+	return Math.max(nowMs, generatedMs ?? nowMs) + retentionMs;
+}
+
+/** Whether no handler sends a call. The platform may repeat one that does, also if it has chosen its own key. */
+function isFromOutside({ origin, isExternal, depth, peer, isAccepted }: CallContext): boolean {
+	if (origin.kind !== 'client') return false;
+	return isExternal || (depth === 0 && peer === undefined && !isAccepted);
+}
+
+/**
+ * Call it when a key has no record. That proves a generated key unused only within the shortest retention that any process
+ * can have had.
+ *
+ * @throws {FlotillaError} `FLOTILLA_IDEMPOTENCY_KEY_EXPIRED`
+ */
+export function rejectIfForgotten(call: CallContext, nowMs: number): void {
+	const { kind, atMs } = call.origin;
+	if (kind !== 'client' || atMs === undefined) return;
+	if (atMs >= nowMs - limitTable.idempotencyRetentionMs.min) return;
+	throw new FlotillaError(
+		'FLOTILLA_IDEMPOTENCY_KEY_EXPIRED',
+		`The idempotency key ${call.idempotencyKey} was generated more than a day ago, and its record may have expired.`,
+		{ details: { operation: call.operation.address } },
+	);
 }
 
 function isValidKey(key: string): boolean {

@@ -1,6 +1,7 @@
 // The record of a command. A retry may meet another major version than its first attempt: during an update, after it, or after a rollback.
 
 import { overlap, type StoredResponse, type VersionRange } from '../call/operation-versions.ts';
+import { formatLimits } from '../host/format-limits.ts';
 import type { Limits } from '../limits.ts';
 import type { ResultCipher } from './result-cipher.ts';
 
@@ -106,7 +107,12 @@ function rangeOf({ version = 1, since = version }: Form): VersionRange {
 	return { since, version };
 }
 
-/** The expiry time of a record that is created now. */
+/** The retention for work that others repeat without knowing the limits of this process. */
+export function platformRetentionMs(limits: Limits): number {
+	return Math.max(limits.idempotencyRetentionMs, formatLimits.idempotencyWindowMs);
+}
+
+/** The expiry time of a record of such work that is created now. */
 export function recordExpiry(nowMs: number, limits: Limits): number {
-	return nowMs + limits.idempotencyRetentionMs;
+	return nowMs + platformRetentionMs(limits);
 }

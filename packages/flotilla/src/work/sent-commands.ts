@@ -6,7 +6,7 @@ import { FlotillaError, isFlotillaError } from '../errors/flotilla-error.ts';
 import type { SqlSession } from '../host/database.ts';
 import type { Host } from '../host/host.ts';
 import { checkSameInput, recordOfResult, responseOf } from './command-record.ts';
-import { commandKey, keptUntilMs } from './idempotency-key.ts';
+import { commandKey, keptUntilMs, rejectIfForgotten } from './idempotency-key.ts';
 import type { CommandForms, IdempotencyRecord } from './idempotency-record.ts';
 import { encryptedRecord } from './idempotency-record.ts';
 import { insertRecord, type RecordKey, replaceRecord } from './idempotency-store.ts';
@@ -33,6 +33,7 @@ interface Claim {
 export class SentCommand {
 	readonly #call: CallContext;
 	readonly #unit: UnitOfWork;
+	readonly #clock: Host['clock'];
 	readonly #key: RecordKey;
 	readonly #command: CommandForms;
 	readonly #claim: IdempotencyRecord;
@@ -51,6 +52,7 @@ export class SentCommand {
 		const value: Claim = { call: call.id, operatorRetries };
 		this.#call = call;
 		this.#unit = unit;
+		this.#clock = clock;
 		this.#key = commandKey(call, command, crypto);
 		this.#command = command;
 		this.#claim = { ...command, outcome: inDoubt, value };
@@ -69,6 +71,7 @@ export class SentCommand {
 			checkSameInput(call, earlier, this.#command);
 			return responseOf(call, earlier, { command: this.#command, source: 'record' });
 		}
+		if (earlier === undefined) rejectIfForgotten(call, this.#clock.wallMs());
 		const isFree =
 			earlier === undefined || (earlier.value as Claim).operatorRetries < call.operatorRetries;
 		if (!(isFree && (await this.#take(earlier)))) throw this.#doubt();

@@ -10,6 +10,7 @@ import type { BrokerMessage } from '../../host/broker.ts';
 import type { Database, SqlRow } from '../../host/database.ts';
 import type { Host } from '../../host/host.ts';
 import type { Telemetry } from '../../telemetry/telemetry.ts';
+import { platformRetentionMs } from '../../work/idempotency-record.ts';
 import { workLimits } from '../../work/limits.ts';
 import type { UnitOfWork } from '../../work/unit-of-work.ts';
 import type { Emission } from '../events/runner/emission.ts';
@@ -102,7 +103,7 @@ export class Inbox {
 			if (changes === 0) return false;
 			await t.run`
 				delete from feed_seen where digest in (
-					select digest from feed_seen where at_ms < ${host.clock.wallMs() - unit.limits.idempotencyRetentionMs}
+					select digest from feed_seen where at_ms < ${host.clock.wallMs() - platformRetentionMs(unit.limits)}
 					limit ${workLimits.sweepBatchSize})`;
 			return true;
 		});

@@ -7,12 +7,14 @@
 
 export type {
 	LeftState,
+	NotificationChannel,
 	ServerConnection,
 	SessionCheck,
 	TransactionStart,
 } from './database/server/server-connection.ts';
 export { ServerDatabase, type ServerDatabaseOptions } from './database/server/server-database.ts';
 export type { ReplicaServer } from './database/server/server-replica.ts';
+export { SharedConnections, type SharedPool } from './database/server/shared-connections.ts';
 export type {
 	Broker,
 	BrokerClient,

@@ -82,9 +82,11 @@ export {
 export { dateOf, textOfDate } from './database/rows/postgres-times.ts';
 export { rowObjects } from './database/rows/row-objects.ts';
 export {
+	CONNECTION_REMEDY,
 	connectionShortage,
 	connectionsPerService,
 	peakConnections,
+	sharedConnections,
 } from './database/server/connection-budget.ts';
 export { Branch, type BranchPath, currentBranches, runNested } from './database/session/branch.ts';
 export { singleStatement } from './database/session/single-statement.ts';
@@ -109,7 +111,7 @@ export { isErrorCode } from './errors/error-table.ts';
 export { withCauses } from './errors/error-text.ts';
 export { editDistance, nearest } from './errors/nearest.ts';
 export { rejectProblems, rejectUnknownOptions } from './errors/unknown-options.ts';
-export { toolPrefix } from './host/database.ts';
+export { listenerLocks, toolPrefix } from './host/database.ts';
 export { faults } from './host/faults.ts';
 export { InFlight } from './host/in-flight.ts';
 export { hostLimits } from './host/limits.ts';

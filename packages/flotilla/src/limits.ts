@@ -125,7 +125,7 @@ export const limitTable = {
 		max: 31_622_400_000,
 		unit: 'ms',
 		description:
-			'How long idempotency records of commands and of delivered events are kept. Retries and redeliveries rely on 7 days, so it can only be raised.',
+			'How long idempotency records are kept. Those of delivered events, of jobs and of calls between services last at least 7 days, because the platform repeats that work.',
 	},
 	rowsPerQuery: {
 		min: 10,
@@ -156,7 +156,7 @@ export const limitTable = {
 		max: 10_000,
 		unit: 'count',
 		description:
-			'Connections of one process to a database server. Its services share them evenly, but each may always have 3. The registry of a fleet needs up to 3 more.',
+			'Connections of one process to a database server. Services in one database share a pool of four fifths of their part, and at least 8. Any other service gets an even part, and at least 3. The registry of a fleet needs up to 3 more.',
 	},
 	statementTimeoutMs: {
 		min: 1,

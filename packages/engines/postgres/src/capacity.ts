@@ -1,5 +1,6 @@
 import { sql } from 'flotilla';
 import type { ServerCapacity, ServerConnection, SqlStatement } from 'flotilla/engine';
+import { listenerLocks } from 'flotilla/internal';
 
 /** The first key of the advisory locks that announce pool sizes: "flot" in ASCII. */
 const CLAIMS = 0x66_6c_6f_74;
@@ -10,6 +11,11 @@ const CLAIMS = 0x66_6c_6f_74;
  */
 export function claim(connections: number): SqlStatement {
 	return sql`select pg_advisory_lock_shared(${CLAIMS}::int, ${connections}::int)`;
+}
+
+/** Announces that a session listens for a service. See `listenerLocks`. */
+export function presence(toolName: string): SqlStatement {
+	return sql`select pg_advisory_lock_shared(${listenerLocks}::int, hashtext(left(${toolName}::text, 63)))`;
 }
 
 export async function capacityOf(

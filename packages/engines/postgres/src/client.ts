@@ -70,10 +70,13 @@ function sslModeOf(parameters: URLSearchParams): string {
 	return mode || (parameters.has('sslcert') ? 'prefer' : 'allow');
 }
 
-function configOf(
-	url: URL,
-	{ isTool, database, fallbackDatabase, name, stream }: ClientOptions,
-): pg.ClientConfig {
+export function applicationNameOf({ url, name, isTool }: ClientOptions): string {
+	const given = new URL(url).searchParams.get('application_name');
+	return (isTool ? toolPrefix : '') + (given ?? `flotilla ${name}`);
+}
+
+function configOf(url: URL, options: ClientOptions): pg.ClientConfig {
+	const { database, fallbackDatabase, stream } = options;
 	const get = (parameter: string) => url.searchParams.get(parameter) ?? undefined;
 	const timeoutS = get('connect_timeout');
 	return {
@@ -84,7 +87,7 @@ function configOf(
 		password: get('password') ?? decodeURIComponent(url.password),
 		database:
 			database ?? get('dbname') ?? (decodeURIComponent(url.pathname.slice(1)) || fallbackDatabase),
-		application_name: (isTool ? toolPrefix : '') + (get('application_name') ?? `flotilla ${name}`),
+		application_name: applicationNameOf(options),
 		options: get('options'),
 		connectionTimeoutMillis: timeoutS === undefined ? CONNECT_TIMEOUT_MS : Number(timeoutS) * 1_000,
 		keepAlive: get('keepalives') !== '0',

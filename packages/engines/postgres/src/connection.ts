@@ -11,9 +11,10 @@ import type {
 	TransactionStart,
 } from 'flotilla/engine';
 import type { Client } from 'pg';
-import { claim } from './capacity.ts';
-import { type ClientOptions, CONNECT_TIMEOUT_MS, openClient } from './client.ts';
+import { claim, presence } from './capacity.ts';
+import { applicationNameOf, type ClientOptions, CONNECT_TIMEOUT_MS, openClient } from './client.ts';
 import { toParameter } from './encoding.ts';
+import { rejectImitation } from './imitations.ts';
 import { IS_OWN_STARTUP, keepsSessions } from './kept-sessions.ts';
 import { Pipeline, type Role, Step } from './pipeline.ts';
 import { connectionError, isUnknownTransaction, onStandby } from './postgres-errors.ts';
@@ -90,10 +91,9 @@ export interface ConnectionOptions extends ClientOptions, SettingsOptions {
  */
 export class PostgresConnection implements ServerConnection {
 	serverRun: string | undefined;
-	readonly #options: ConnectionOptions;
-	readonly #client: Client;
+	#options: ConnectionOptions;
 	readonly #pipeline: Pipeline;
-	readonly #settings: Settings;
+	#settings: Settings;
 	/** Marks our own notifications, because the server sends them back to us. */
 	readonly #sender: string = crypto.randomUUID();
 	/** Applies the settings to one transaction. Only a connection to a pooler has it. */
@@ -104,6 +104,9 @@ export class PostgresConnection implements ServerConnection {
 	#onLost: () => void = () => {};
 	/** Listens in the place of this connection. Each is closed with the other. */
 	#listening: PostgresConnection | undefined;
+	#found: Promise<PostgresConnection | undefined> | undefined;
+	/** The receivers of notifications, by channel. */
+	readonly #receivers = new Map<string, (payload: string) => void>();
 	/** The id of the open transaction if it holds the lock. Its statements have no timeout. */
 	#locked: unknown;
 	#settingsBeforeLock = '{}';
@@ -144,8 +147,10 @@ export class PostgresConnection implements ServerConnection {
 
 	private constructor(client: Client, options: ConnectionOptions) {
 		this.#options = options;
-		this.#client = client;
 		this.#settings = settingsOf(options);
+		client.on('notification', ({ channel, payload = '' }) =>
+			this.#receivers.get(channel)?.(payload),
+		);
 		this.#pipeline = new Pipeline(client, {
 			name: options.name,
 			responseTimeoutMs: options.statementTimeoutMs + RESPONSE_GRACE_MS,
@@ -178,7 +183,7 @@ export class PostgresConnection implements ServerConnection {
 		const isKept = processId !== 0 && row.may_be_kept === true && (await this.#keepsSessions());
 		if (isKept) await this.#ask(applying(this.#settings, false));
 		if (row.is_invented && !isKept) {
-			this.#localSettings = unprepared(`${applying(this.#settings, true)}${check}`);
+			this.#setLocalSettings();
 		} else {
 			this.#pipeline.prepares = true;
 			this.#pipeline.heedsReadOnly = !isReplica;
@@ -186,12 +191,22 @@ export class PostgresConnection implements ServerConnection {
 		this.#isConfigured = true;
 	}
 
-	/** Returns the row of a query that any server accepts, also a standby. */
+	#setLocalSettings(): void {
+		const run = this.serverRun === undefined ? '' : `, ${requiringRun(this.serverRun)}`;
+		// Any standby may serve a read.
+		const checks = this.#options.isReplica ? '' : `, ${WRITABLE_CHECK}${run}`;
+		this.#localSettings = unprepared(`${applying(this.#settings, true)}${checks}`);
+	}
+
+	/** Returns the row of a query that any PostgreSQL server accepts, also a standby. */
 	async #ask(query: string): Promise<SqlRow | undefined> {
+		// By itself, because other products may reject the query.
+		const version = new Step(unprepared('select version()'), 'inner');
 		const step = checking(new Step(unprepared(query), 'inner'));
 		// The default of the role may be an isolation level that a standby rejects.
-		const steps = [this.#control(BEGIN_ON_STANDBY), step, this.#control('commit', 'end')];
-		return (await this.#pipeline.request(steps, () => resultOf(step))).rows[0];
+		const steps = [this.#control(BEGIN_ON_STANDBY), version, step, this.#control('commit', 'end')];
+		const result = this.#pipeline.request(steps, () => resultOf(step));
+		return (await result.finally(() => rejectImitation(String(version.rows[0]?.[0])))).rows[0];
 	}
 
 	async #keepsSessions(): Promise<boolean> {
@@ -217,11 +232,31 @@ export class PostgresConnection implements ServerConnection {
 	}
 
 	async #identify(): Promise<void> {
-		const run = String((await this.execute(selectRun)).rows[0]?.run);
-		this.serverRun = run;
-		// Any standby may serve a read.
-		if (this.#localSettings === undefined || this.#options.isReplica) return;
-		this.#localSettings = unprepared(`${this.#localSettings.text}, ${requiringRun(run)}`);
+		this.serverRun = String((await this.execute(selectRun)).rows[0]?.run);
+		if (this.isPooled) this.#setLocalSettings();
+	}
+
+	/** The URL with which it was opened. */
+	get url(): string {
+		return this.#options.url;
+	}
+
+	/**
+	 * Gives this idle connection to another service with the same role and database. Nothing of the previous one remains in the
+	 * session. If it rejects, the connection must be closed.
+	 */
+	async reassign(service: Omit<ConnectionOptions, 'url'>): Promise<void> {
+		const options = { ...service, url: this.url };
+		const settings = { ...settingsOf(options), application_name: applicationNameOf(options) };
+		if (!this.isPooled) {
+			const reset = [...SESSION_RESET, 'deallocate all', applying(settings, false)];
+			await this.#script([BEGIN_ON_STANDBY, ...reset, 'commit'].join('; '));
+		}
+		this.#options = options;
+		this.#settings = settings;
+		this.#applying = undefined;
+		this.#pipeline.reassign(options.name);
+		if (this.isPooled) this.#setLocalSettings();
 	}
 
 	get isLost(): boolean {
@@ -380,8 +415,11 @@ export class PostgresConnection implements ServerConnection {
 	}
 
 	script(text: string): Promise<void> {
-		const script = unprepared(this.#options.texts.adapt(text));
-		const step = new Step(script, this.#isInTransaction ? 'inner' : 'standalone');
+		return this.#script(this.#options.texts.adapt(text));
+	}
+
+	#script(text: string): Promise<void> {
+		const step = new Step(unprepared(text), this.#isInTransaction ? 'inner' : 'standalone');
 		step.isScript = true;
 		return this.#send([step]);
 	}
@@ -473,31 +511,57 @@ export class PostgresConnection implements ServerConnection {
 	}
 
 	async listen(listener: (message: string) => void): Promise<boolean> {
-		const { name, poolSize, connectListener } = this.#options;
-		const receive = (payload: string): void => {
+		const listening = await this.#findListening();
+		if (listening === undefined) return false;
+		await listening.#subscribe(this.#options.physicalName, this.#ofOthers(listener));
+		return true;
+	}
+
+	/** Like `listen`, for any service in the same database. Any number of them may call it. */
+	async listenFor(
+		service: Omit<ConnectionOptions, 'url'>,
+		listener: (message: string) => void,
+	): Promise<boolean> {
+		const listening = await this.#findListening();
+		if (listening === undefined) return false;
+		await Promise.all([
+			listening.#subscribe(service.physicalName, this.#ofOthers(listener)),
+			listening.execute(presence(applicationNameOf({ ...service, url: this.url, isTool: true }))),
+		]);
+		return true;
+	}
+
+	#ofOthers(listener: (message: string) => void): (payload: string) => void {
+		return (payload) => {
 			if (!payload.startsWith(this.#sender)) listener(payload.slice(this.#sender.length));
 		};
+	}
+
+	/** Resolves with the connection that keeps its session, if there is one. */
+	#findListening(): Promise<PostgresConnection | undefined> {
+		this.#found ??= this.#openListening();
+		return this.#found;
+	}
+
+	async #openListening(): Promise<PostgresConnection | undefined> {
+		const { name, poolSize, connectListener } = this.#options;
 		if (!this.isPooled) {
-			await this.#subscribe(this.#options.physicalName, receive);
 			if (poolSize !== undefined) await this.execute(claim(poolSize));
-			return true;
+			return this;
 		}
 		// LISTEN would stay in a session that the pooler gives to other clients.
-		if (connectListener === undefined) return false;
+		if (connectListener === undefined) return undefined;
 		const listening = await connectListener();
 		this.#listening = listening;
 		listening.onLost(() => void this.close());
 		if (this.isLost) await listening.close();
-		await listening.#subscribe(this.#options.physicalName, receive);
 		if (!(await this.#reaches(listening))) throw unheard(name);
-		return true;
+		return listening;
 	}
 
-	async #subscribe(channel: string, receive: (payload: string) => void): Promise<void> {
-		this.#client.on('notification', (notification) => {
-			if (notification.channel === channel) receive(notification.payload ?? '');
-		});
-		await this.script(`listen "${channel}"`);
+	#subscribe(channel: string, receive: (payload: string) => void): Promise<void> {
+		this.#receivers.set(channel, receive);
+		return this.#script(`listen "${channel}"`);
 	}
 
 	/** Whether another connection gets the notifications of this one. */
@@ -513,9 +577,12 @@ export class PostgresConnection implements ServerConnection {
 	 * Sends notifications in a separate transaction. NOTIFY takes a lock that all notifying transactions share until
 	 * they have committed.
 	 */
-	async notify(messages: readonly string[]): Promise<void> {
+	async notify(
+		messages: readonly string[],
+		channel: string = this.#options.physicalName,
+	): Promise<void> {
 		await this.execute(sql`
-			select pg_notify(${this.#options.physicalName}, ${this.#sender} || message)
+			select pg_notify(${channel}, ${this.#sender} || message)
 			from json_array_elements_text(${JSON.stringify(messages)}::json) as message`);
 	}
 

@@ -112,7 +112,7 @@ export class Pipeline {
 	heedsReadOnly = false;
 	readonly #client: Client;
 	readonly #wire: Wire;
-	readonly #options: PipelineOptions;
+	#options: PipelineOptions;
 	readonly #prepared: Map<PostgresStatement, Description> = new Map();
 	/** The guards that were sent in the open transaction. Their locks keep the tables as they are. */
 	#guarded: PostgresStatement[] = [];
@@ -187,6 +187,13 @@ export class Pipeline {
 	pin(): void {
 		this.#isPinned = true;
 		this.#mayWrite = true;
+	}
+
+	/** Continues for another service, after the server has dropped all prepared statements. Call it while idle. */
+	reassign(name: string): void {
+		this.#options = { ...this.#options, name };
+		this.#prepared.clear();
+		this.#guarded = [];
 	}
 
 	/** Closes the connection, and rejects all requests that have no response. */

@@ -13,6 +13,7 @@ import {
 	type ServerDatabaseOptions,
 } from 'flotilla/engine';
 import {
+	CONNECTION_REMEDY,
 	connectionsPerService,
 	defaultLimits,
 	endOfTurn,
@@ -23,7 +24,7 @@ import {
 import { inByteOrder } from './byte-order.ts';
 import { capacityOf } from './capacity.ts';
 import { convertColumns, hasByteOrder } from './collations.ts';
-import { type ConnectionOptions, PostgresConnection } from './connection.ts';
+import { PostgresConnection } from './connection.ts';
 import { inspect } from './inspection.ts';
 import { choosePlace, type Place } from './layout.ts';
 import { codeOf, isStale, NO_SUCH_DATABASE } from './postgres-errors.ts';
@@ -39,6 +40,7 @@ import {
 	usualSearchPath,
 } from './schemas.ts';
 import { Servers } from './servers.ts';
+import { type ServiceConnection, ServiceGroup } from './service-group.ts';
 import { StatementTexts } from './statement-texts.ts';
 import { walPositions } from './wal-positions.ts';
 
@@ -46,7 +48,8 @@ import { walPositions } from './wal-positions.ts';
  * The layout of services on a server:
  * - `database`: each service has its own database, created if it is missing. The user needs the right to
  *   create databases, or an administrator creates them.
- * - `schema`: the services share the database in the URL, and have a schema each.
+ * - `schema`: the services share the database in the URL, and have a schema each. Those with the same role share their
+ *   connections.
  */
 export type PostgresLayout = 'database' | 'schema';
 
@@ -71,8 +74,8 @@ export interface PostgresOptions {
 	 */
 	readonly replicaUrl?: PostgresUrl | undefined;
 	/**
-	 * If `url` leads to a pooler: a direct or session-mode URL of the same server, for one connection of each service that
-	 * receives notifications. Without it, instances behind a pooler poll for each other's events and jobs.
+	 * If `url` leads to a pooler: a direct or session-mode URL of the same server, for the connections that
+	 * receive notifications. Without it, instances behind a pooler poll for each other's events and jobs.
 	 */
 	readonly listenUrl?: PostgresUrl | undefined;
 	/**
@@ -109,12 +112,22 @@ const OWN_REJECTIONS: ReadonlySet<string> = new Set([
 /** PostgreSQL truncates longer names. */
 const NAME_BYTES_MAX = 63;
 
-type ServiceConnection = Omit<ConnectionOptions, 'url'>;
+/** Where a service has its data, and with whom it shares its connections. */
+interface Placement {
+	readonly servers: Servers;
+	readonly place: Place;
+	/** The services in its database that have the same role, including itself. All of them have the same array. */
+	readonly neighbors: readonly string[];
+}
 
 /** Opens the databases of services on one PostgreSQL server. Holds no connections itself. */
 export class PostgresDatabases implements Databases {
 	readonly #options: PostgresOptions;
 	readonly #proxies: Set<string> = new Set();
+	/** By `OpenDatabaseOptions.together`. */
+	readonly #placements = new WeakMap<readonly string[], Promise<ReadonlyMap<string, Placement>>>();
+	/** By `Placement.neighbors`. */
+	readonly #groups = new WeakMap<readonly string[], ServiceGroup>();
 
 	/**
 	 * @throws {FlotillaError} `FLOTILLA_CONFIGURATION`: the URL is invalid, or an option is unknown.
@@ -129,21 +142,51 @@ export class PostgresDatabases implements Databases {
 	async open(name: string, options: OpenDatabaseOptions): Promise<Database> {
 		const { declaration = {}, limits = defaultLimits } = options;
 		rejectSqlite(name, declaration);
-		const servers = serversOf(this.#options.url, 'url', name);
-		const physicalName = this.#physicalName(name);
+		const { servers, place, neighbors } = await this.#placementOf(name, options);
 		try {
-			const place = await this.#placeOf(name, servers);
 			const plain = { ...this.#connectionTo(name, place, limits), isTool: options.isTool };
 			const schemas = this.#schemasIn(name, place);
 			const connection = await prepare(servers, plain, { schemas, declaration });
-			return await ServerDatabase.open(this.#clientOptions(servers, connection, options));
+			const client = this.#clientOptions({ servers, neighbors }, connection, options);
+			return await ServerDatabase.open(client);
 		} catch (error) {
-			throw unavailable(physicalName, servers, error);
+			throw unavailable(this.#physicalName(name), servers, error);
 		}
 	}
 
+	async #placementOf(name: string, { together }: OpenDatabaseOptions): Promise<Placement> {
+		const names = together?.includes(name) ? together : [name];
+		const placements = this.#placements.getOrInsertComputed(names, () => this.#place(names));
+		return (await placements).get(name) as Placement;
+	}
+
+	async #place(names: readonly string[]): Promise<ReadonlyMap<string, Placement>> {
+		const placements = new Map<string, Placement>();
+		const byLogin = new Map<string, string[]>();
+		for (const name of names) {
+			const servers = serversOf(this.#options.url, 'url', name);
+			const physicalName = this.#physicalName(name);
+			try {
+				const place = await this.#placeOf(name, servers);
+				const mayShare = 'schema' in place && names.length > 1;
+				if (mayShare) await servers.refresh();
+				const neighbors = mayShare ? byLogin.getOrInsert(servers.login, []) : [];
+				neighbors.push(name);
+				placements.set(name, { servers, place, neighbors });
+			} catch (error) {
+				throw unavailable(physicalName, servers, error);
+			}
+		}
+		return placements;
+	}
+
+	async sharedPools(names: readonly string[]): Promise<readonly (readonly string[])[]> {
+		const all = (await this.#place(names)).values().map(({ neighbors }) => neighbors);
+		return [...new Set(all)].filter(({ length }) => length > 1);
+	}
+
 	#clientOptions(
-		servers: Servers,
+		{ servers, neighbors }: Omit<Placement, 'place'>,
 		connection: ServiceConnection,
 		{ declaration, rerunShare = 0, among = 1, limits = defaultLimits }: OpenDatabaseOptions,
 	): ServerDatabaseOptions {
@@ -153,11 +196,15 @@ export class PostgresDatabases implements Databases {
 			replicaUrl === undefined ? undefined : serversOf(replicaUrl, 'replicaUrl', name);
 		const direct = listenUrl === undefined ? undefined : serversOf(listenUrl, 'listenUrl', name);
 		const { clock, random } = nodeHost();
-		const connectionsMax = connectionsPerService(limits, among);
+		const newGroup = () => new ServiceGroup({ services: neighbors.length, among, limits, clock });
+		const group =
+			neighbors.length > 1 ? this.#groups.getOrInsertComputed(neighbors, newGroup) : undefined;
+		const connectionsMax = group?.serviceMax ?? connectionsPerService(limits, among);
+		const standby = { ...connection, isReplica: true };
 		const primary = {
 			...connection,
-			poolSize: connectionsMax + 1,
-			siblings: new Set<PostgresConnection>(),
+			poolSize: (group?.connectionsMax ?? connectionsMax) + 1,
+			siblings: group?.siblings ?? new Set<PostgresConnection>(),
 			connectListener: direct && (() => connectTo(direct, connection)),
 		};
 		return {
@@ -167,6 +214,8 @@ export class PostgresDatabases implements Databases {
 			connect: () => connectTo(servers, primary),
 			openSession: () => openSession(servers, connection),
 			connectionsMax,
+			shared: group?.poolOf(servers, primary),
+			openChannel: group && ((connect) => group.listener.channelOf(primary, connect)),
 			queuedMax: limits.queuedTransactions,
 			clock,
 			random: this.#options.random ?? random,
@@ -176,7 +225,8 @@ export class PostgresDatabases implements Databases {
 			isTransient: isStale,
 			replica: replicas && {
 				...walPositions,
-				connect: () => connectTo(replicas, { ...connection, isReplica: true }),
+				connect: () => connectTo(replicas, standby),
+				shared: group?.poolOf(replicas, standby),
 			},
 		};
 	}
@@ -453,9 +503,14 @@ function unavailable(database: string, servers: Servers, error: unknown): Flotil
 	const reason = cause instanceof AggregateError ? cause.errors[0] : cause;
 	return new FlotillaError(
 		'FLOTILLA_DATABASE_UNAVAILABLE',
-		`Database ${database} at ${servers.addresses} cannot be opened: ${reasonOf(reason)}.${codeOf(error) === NO_RIGHT ? RIGHTS : ''}`,
+		`Database ${database} at ${servers.addresses} cannot be opened: ${reasonOf(reason)}.${remedyOf(error)}`,
 		{ details: { database }, cause },
 	);
+}
+
+function remedyOf(error: unknown): string {
+	if (codeOf(error) === NO_RIGHT) return RIGHTS;
+	return reasonOf(error).includes(CONNECTION_REMEDY) ? ` ${CONNECTION_REMEDY}` : '';
 }
 
 function reasonOf(error: unknown): string {

@@ -1,5 +1,5 @@
 import { type ErrorCode, FlotillaError, isFlotillaError } from 'flotilla';
-import { hostLimits } from 'flotilla/internal';
+import { CONNECTION_REMEDY, hostLimits } from 'flotilla/internal';
 
 /** An error of the server (https://www.postgresql.org/docs/15/errcodes-appendix.html). */
 interface ServerError {
@@ -88,11 +88,10 @@ export function connectionError(database: string, cause: unknown): FlotillaError
 	if (code !== TOO_MANY_CONNECTIONS && !message.startsWith('no more connections allowed')) {
 		return new FlotillaError('FLOTILLA_DATABASE_UNAVAILABLE', text, { cause });
 	}
-	return new FlotillaError(
-		'FLOTILLA_DATABASE_UNAVAILABLE',
-		`${text} Raise 'max_connections' of the server, or lower the limit 'databaseConnectionsPerProcess'.`,
-		{ details: { isCrowded: true }, cause },
-	);
+	return new FlotillaError('FLOTILLA_DATABASE_UNAVAILABLE', `${text} ${CONNECTION_REMEDY}`, {
+		details: { isCrowded: true },
+		cause,
+	});
 }
 
 /** The error of a connection that needs the primary. */

@@ -36,6 +36,16 @@ export class Servers {
 		return this.#urls.map(addressOf).join(',');
 	}
 
+	/** Equal for servers whose connections are interchangeable, as of the last `refresh`. It has no password. */
+	get login(): string {
+		return this.#urls.map(withoutPassword).join(' ');
+	}
+
+	/** Whether a connection to this URL is one to these servers, with their role, database and parameters. */
+	includes(url: string): boolean {
+		return this.#urls.some((own) => own === url || withoutPassword(own) === withoutPassword(url));
+	}
+
 	/** Calls the function. Rejects with `FLOTILLA_DATABASE_UNAVAILABLE` if it fails, or like the constructor. */
 	async refresh(): Promise<void> {
 		if (typeof this.#source !== 'function') return;
@@ -136,6 +146,13 @@ function isEncoded(part: string): boolean {
 
 function rejection(problem: string): FlotillaError {
 	return new FlotillaError('FLOTILLA_CONFIGURATION', `${problem}.`);
+}
+
+function withoutPassword(text: string): string {
+	const url = new URL(text);
+	url.password = '';
+	url.searchParams.delete('password');
+	return url.href;
 }
 
 function addressOf(url: string): string {

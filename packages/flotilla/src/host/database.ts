@@ -411,6 +411,12 @@ export interface Databases {
 	 * Rejects with `FLOTILLA_DATABASE_UNAVAILABLE`.
 	 */
 	capacities?(names: readonly string[]): Promise<readonly ServerCapacity[]>;
+
+	/**
+	 * Returns the groups of these services that share their connections if they run in one process, and creates nothing.
+	 * Rejects like `inspect`.
+	 */
+	sharedPools?(names: readonly string[]): Promise<readonly (readonly string[])[]>;
 }
 
 /** The connections of one database server. */
@@ -447,6 +453,8 @@ export interface OpenDatabaseOptions {
 	readonly rerunShare?: number;
 	/** How many databases this process opens. They share the per-process limits of the engine. Default: 1. */
 	readonly among?: number;
+	/** Their names. Databases that are opened with the same array may share their connections. */
+	readonly together?: readonly string[];
 	/** The limits of the process; `defaultLimits` by default. */
 	readonly limits?: Limits;
 	/** Whether no service runs on it. On a server, the name of each session then begins with `toolPrefix`. */
@@ -455,6 +463,12 @@ export interface OpenDatabaseOptions {
 
 /** Lets a tool tell its own sessions from those of the app. */
 export const toolPrefix = 'tool of ';
+
+/**
+ * A service that shares its connections may have no session with its name. So their listener holds a shared advisory lock for
+ * it on PostgreSQL. This is the first key, "flos" in ASCII; the second is `hashtext` of the name that a tool's session has.
+ */
+export const listenerLocks = 0x66_6c_6f_73;
 
 /** How long a transaction may wait behind others of its process. It is checked whenever the line moves, except for the first. */
 export interface QueueLimit {

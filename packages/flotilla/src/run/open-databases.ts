@@ -28,6 +28,7 @@ export async function openDatabases(
 	await storage.checkFiles(databases);
 	await storage.createAppDirectory();
 	const opened = new Map<string, Database>();
+	const together = owners.map(({ contract }) => contract.name);
 	try {
 		for (const { contract, database: declaration } of owners) {
 			const { name } = contract;
@@ -36,6 +37,7 @@ export async function openDatabases(
 				declaration,
 				rerunShare,
 				among: owners.length,
+				together,
 				limits,
 				isTool,
 			};

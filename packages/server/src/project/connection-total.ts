@@ -1,4 +1,3 @@
-import type { ServerCapacity } from 'flotilla/engine';
 import { connectionShortage, peakConnections, resolveLimits } from 'flotilla/internal';
 import { runLimitsOf } from '../config/limits.ts';
 import { databasesOf } from '../serve/database.ts';
@@ -27,13 +26,15 @@ export async function warnOfConnectionTotal(
 		hasRegistry,
 	}));
 	const services = groups.flatMap(({ databases }) => databases);
-	const ask = async (): Promise<readonly ServerCapacity[] | undefined> => {
-		const databases = await databasesOf(app, settings);
-		return databases && 'open' in databases ? databases.capacities?.(services) : undefined;
-	};
-	const servers = (await ask().catch(() => undefined)) ?? [{ ...DEFAULT_SERVER, services }];
+	const databases = await databasesOf(app, settings).catch(() => undefined);
+	const engine = databases && 'open' in databases ? databases : undefined;
+	const [capacities, sharedPools = []] = await Promise.all([
+		engine?.capacities?.(services).catch(() => undefined),
+		engine?.sharedPools?.([...new Set(services)]).catch(() => undefined),
+	]);
+	const servers = capacities ?? [{ ...DEFAULT_SERVER, services }];
 	for (const server of servers) {
-		const needed = peakConnections(planned, { services: server.services, limits });
+		const needed = peakConnections(planned, { services: server.services, sharedPools, limits });
 		const shortage = connectionShortage(server, needed);
 		if (shortage !== undefined) warn(shortage);
 	}

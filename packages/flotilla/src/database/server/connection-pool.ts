@@ -1,4 +1,5 @@
 import { FlotillaError, isFlotillaError } from '../../errors/flotilla-error.ts';
+import type { LaneKind } from './fair-shares.ts';
 import type { ServerConnection } from './server-connection.ts';
 
 export interface PoolSize {
@@ -8,10 +9,26 @@ export interface PoolSize {
 	readonly queuedMax: number;
 }
 
+/** The methods of `ConnectionPool` for its users. */
+export type Connections = Pick<
+	ConnectionPool,
+	'isExhausted' | 'acquireIdle' | 'acquire' | 'use' | 'release'
+>;
+
+/** The connections of one service, which it may share with others. */
+export interface ServicePool {
+	/** Returns the connections for one kind of work. Among services that share them, each lane has its own share. */
+	lane(kind: LaneKind): Connections;
+	/** Like `use`, for work that may wait for anything. It never waits for the work of other services. */
+	hold<R>(work: (connection: ServerConnection) => Promise<R>): Promise<R>;
+	close(): Promise<void>;
+}
+
 /** A pool of up to `connectionsMax` connections, opened on demand, each with one user at a time. */
-export class ConnectionPool {
+export class ConnectionPool implements ServicePool {
 	readonly #database: string;
 	readonly #open: () => Promise<ServerConnection>;
+	readonly #onRoom: (() => void) | undefined;
 	readonly #connectionsMax: number;
 	readonly #queuedMax: number;
 	/** A stack, because the connection that was released last has the most prepared statements. */
@@ -22,12 +39,17 @@ export class ConnectionPool {
 	#count = 0;
 	#isClosed = false;
 
-	/** @param database The name for error messages. */
+	/**
+	 * @param database The name for error messages.
+	 * @param onRoom Called when a released connection has become idle, or has ended.
+	 */
 	constructor(
 		database: string,
 		{ connectionsMax, queuedMax }: PoolSize,
 		open: () => Promise<ServerConnection>,
+		onRoom?: () => void,
 	) {
+		this.#onRoom = onRoom;
 		this.#database = database;
 		this.#connectionsMax = connectionsMax;
 		this.#open = open;
@@ -37,6 +59,24 @@ export class ConnectionPool {
 	/** Whether a further user would have to wait for another one. */
 	get isExhausted(): boolean {
 		return this.#idle.length === 0 && this.#count >= this.#connectionsMax;
+	}
+
+	get hasIdle(): boolean {
+		return this.#idle.length > 0;
+	}
+
+	lane(): Connections {
+		return this;
+	}
+
+	hold<R>(work: (connection: ServerConnection) => Promise<R>): Promise<R> {
+		return this.use(work);
+	}
+
+	/** Gives up the connection that has been idle longest. */
+	surrender(): ServerConnection | undefined {
+		if (this.hasIdle) this.#count -= 1;
+		return this.#idle.shift();
 	}
 
 	/** Acquires a connection if that needs no wait. */
@@ -69,18 +109,16 @@ export class ConnectionPool {
 
 	/** Call it once for each acquired connection. */
 	release(connection: ServerConnection): void {
-		if (this.#isClosed) {
-			void connection.close();
-			return;
-		}
-		if (connection.isLost) {
+		if (this.#isClosed) void connection.close();
+		else if (connection.isLost) {
 			this.#count -= 1;
 			this.#openForWaiting();
+		} else if (this.#waiting.length === 0) this.#idle.push(connection);
+		else {
+			this.#waiting.shift()?.resolve(connection);
 			return;
 		}
-		const next = this.#waiting.shift();
-		if (next === undefined) this.#idle.push(connection);
-		else next.resolve(connection);
+		this.#onRoom?.();
 	}
 
 	/** Closes all connections; those in use when they are released. */
@@ -113,7 +151,7 @@ export class ConnectionPool {
 			this.release(connection);
 		} catch (error) {
 			this.#count -= 1;
-			if (isFlotillaError(error) && error.details.isCrowded === true) return error;
+			if (isCrowded(error)) return error;
 			// A failed connection attempt fails only one transaction.
 			this.#waiting.shift()?.reject(error);
 		}
@@ -126,6 +164,11 @@ export class ConnectionPool {
 		this.#idle = this.#idle.filter((other) => other !== connection);
 		this.#count -= 1;
 	}
+}
+
+/** Whether a server has no room for another connection. */
+export function isCrowded(error: unknown): error is FlotillaError {
+	return isFlotillaError(error) && error.details.isCrowded === true;
 }
 
 /** The error when too many transactions wait. */

@@ -2,7 +2,7 @@ import { backoffMs } from '../../host/backoff.ts';
 import type { Clock, Timer } from '../../host/clock.ts';
 import { formatLimits } from '../../host/format-limits.ts';
 import type { PolledMessages } from './polled-messages.ts';
-import type { ServerConnection } from './server-connection.ts';
+import type { NotificationChannel } from './server-connection.ts';
 
 /**
  * The initial delay before listening again after the connection was lost. It grows with each attempt.
@@ -39,11 +39,11 @@ type NotificationClock = Pick<Clock, 'setTimer' | 'defer' | 'monotonicMs'>;
  * A process that is alone sends nothing, and a busy one sends the messages of many commits together.
  */
 export class Notifications {
-	readonly #connect: () => Promise<ServerConnection>;
+	readonly #connect: () => Promise<NotificationChannel>;
 	readonly #clock: NotificationClock;
 	readonly #outgoing: Set<string> = new Set();
 	readonly #listeners: ((message: string) => void)[] = [];
-	#connection: ServerConnection | undefined;
+	#connection: NotificationChannel | undefined;
 	/** The latest messages that were not sent because nobody seemed to listen, with their times. */
 	readonly #kept = new Map<string, number>();
 	/** The times, on the monotonic clock, of the last message from another process, question to them, and send. */
@@ -63,7 +63,7 @@ export class Notifications {
 
 	/** Resolves once messages arrive. */
 	static async open(
-		connect: () => Promise<ServerConnection>,
+		connect: () => Promise<NotificationChannel>,
 		clock: NotificationClock,
 	): Promise<Notifications> {
 		const notifications = new Notifications(connect, clock);
@@ -72,7 +72,7 @@ export class Notifications {
 	}
 
 	/** Without `open`, it never connects, and drops all messages. */
-	constructor(connect: () => Promise<ServerConnection>, clock: NotificationClock) {
+	constructor(connect: () => Promise<NotificationChannel>, clock: NotificationClock) {
 		this.#connect = connect;
 		this.#clock = clock;
 	}

@@ -98,6 +98,9 @@ export interface ServerConnection {
 	close(): Promise<void>;
 }
 
+/** The part of a connection that carries the notifications of one database. */
+export type NotificationChannel = Pick<ServerConnection, 'listen' | 'notify' | 'onLost' | 'close'>;
+
 /** Whether a statement may have left state in its session. With checks: only if one of them fails. */
 export type LeftState = boolean | readonly SessionCheck[];
 

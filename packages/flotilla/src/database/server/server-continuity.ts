@@ -12,7 +12,7 @@ interface Run {
 	state: 'broken' | Promise<void> | 'continuous';
 }
 
-/** Opens all connections of a database, and lets them reach only one run of its server at a time. See `Continuity`. */
+/** Admits all connections of a database, and lets them reach only one run of its server at a time. See `Continuity`. */
 export class ServerContinuity implements Continuity {
 	breaks = 0;
 	readonly #database: string;
@@ -36,10 +36,18 @@ export class ServerContinuity implements Continuity {
 	}
 
 	/** Rejects with the errors of `Database`, always without an effect for the caller. */
-	readonly connect = async (): Promise<ServerConnection> => {
-		const connection = await this.#open();
+	readonly connect = async (): Promise<ServerConnection> => this.admit(await this.#open());
+
+	/** Whether a connection of another database may be admitted. One to another run may lead to a former primary. */
+	isOfCurrentRun({ serverRun }: ServerConnection): boolean {
+		return this.#run === undefined || this.#run.id === serverRun;
+	}
+
+	/** Rejects like `connect`, and then closes the connection. */
+	async admit(connection: ServerConnection): Promise<ServerConnection> {
 		const run = this.#runOf(connection);
-		run.connections = [...run.connections.filter(({ isLost }) => !isLost), connection];
+		const others = run.connections.filter((other) => !other.isLost && other !== connection);
+		run.connections = [...others, connection];
 		if (run.state === 'continuous') return connection;
 		if (run.state === 'broken') run.state = this.#resume(run, connection);
 		try {
@@ -50,7 +58,7 @@ export class ServerContinuity implements Continuity {
 			const message = `Database ${this.#database} is on a server that has restarted or was replaced, and could not resume there: ${String(cause)}`;
 			throw new FlotillaError('FLOTILLA_DATABASE_UNAVAILABLE', message, { cause });
 		}
-	};
+	}
 
 	#runOf({ serverRun: id }: ServerConnection): Run {
 		this.#run ??= { id, connections: [], state: 'continuous' };

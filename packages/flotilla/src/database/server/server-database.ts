@@ -23,17 +23,27 @@ import { type EndOfTurn, ExternalAwaitDetector } from '../session/external-await
 import { type ConflictRetryOptions, retryOnConflict } from '../session/retry-on-conflict.ts';
 import { type RunOutcome, ScriptRun } from '../session/session-run.ts';
 import { singleStatement } from '../session/single-statement.ts';
-import { ConnectionPool } from './connection-pool.ts';
+import {
+	ConnectionPool,
+	type Connections,
+	type PoolSize,
+	type ServicePool,
+} from './connection-pool.ts';
 import { Contention, delayMs } from './contention.ts';
 import { GroupPolicy } from './group/group-policy.ts';
 import { GroupQueue, type GroupQueueParts } from './group/group-queue.ts';
 import { WriteHistory } from './group/write-history.ts';
 import { Notifications } from './notifications.ts';
 import { PolledMessages } from './polled-messages.ts';
-import type { ServerConnection, TransactionStart } from './server-connection.ts';
+import type {
+	NotificationChannel,
+	ServerConnection,
+	TransactionStart,
+} from './server-connection.ts';
 import { ServerContinuity } from './server-continuity.ts';
 import { type ReplicaServer, ServerReplica } from './server-replica.ts';
 import { ServerTransaction } from './server-transaction.ts';
+import type { SharedPool } from './shared-connections.ts';
 import { PostgresSharing } from './sharing/postgres-sharing.ts';
 import type { Sharing } from './sharing/sharing.ts';
 import { SqliteSharing } from './sharing/sqlite-sharing.ts';
@@ -58,6 +68,12 @@ export interface ServerDatabaseOptions {
 	readonly connect: () => Promise<ServerConnection>;
 	/** The maximum number of connections for transactions. From 3 on, one of them is reserved. Notifications use one more. */
 	readonly connectionsMax: number;
+	/** Set if those connections come from a pool that it shares with other services. */
+	readonly shared?: SharedPool | undefined;
+	/** Set if its notifications share a connection with other services. If there is none yet, it calls `connect`. */
+	readonly openChannel?:
+		| ((connect: () => Promise<ServerConnection>) => Promise<NotificationChannel>)
+		| undefined;
 	/** Whether no other process can reach the server, so that notifications need no connection. */
 	readonly isAlone?: boolean;
 	/** The limit `queuedTransactions`. */
@@ -87,8 +103,10 @@ export class ServerDatabase implements Database {
 	readonly reserved: Transactions | undefined;
 	readonly continuity: Continuity;
 	readonly #options: ServerDatabaseOptions;
-	readonly #pool: ConnectionPool;
-	readonly #reservedPool: ConnectionPool | undefined;
+	readonly #pool: ServicePool;
+	readonly #reservedPool: ServicePool | undefined;
+	readonly #lanes: Readonly<Record<'platform' | 'awaited', Connections>>;
+	readonly #reservedLane: Connections | undefined;
 	readonly #notifications: Notifications;
 	readonly #writes: Readonly<Record<Isolation, GroupQueue>>;
 	readonly #snapshots: SnapshotQueue;
@@ -102,13 +120,14 @@ export class ServerDatabase implements Database {
 
 	/** Rejects with the error of opening the first connection. */
 	static async open(options: ServerDatabaseOptions): Promise<ServerDatabase> {
-		const { name, clock, isAlone } = options;
+		const { name, clock, isAlone, openChannel, shared } = options;
 		const continuity = new ServerContinuity(name, options.connect);
 		const { connect } = continuity;
 		const notifications = isAlone
 			? new Notifications(connect, clock)
-			: await Notifications.open(connect, clock);
-		return new ServerDatabase({ ...options, connect }, notifications, continuity);
+			: await Notifications.open(openChannel ? () => openChannel(connect) : connect, clock);
+		const own = { connect, shared: shared && continuous(shared, continuity) };
+		return new ServerDatabase({ ...options, ...own }, notifications, continuity);
 	}
 
 	private constructor(
@@ -129,8 +148,8 @@ export class ServerDatabase implements Database {
 		const sharing = sharingOf(this, options);
 		this.#sharing = sharing;
 		continuity.onBreak(() => sharing.forget());
-		const connect = resetting(options.connect, sharing);
-		this.#pool = new ConnectionPool(name, size, connect);
+		this.#pool = poolOf(options, { name, sharing, ...size });
+		this.#lanes = { platform: this.#pool.lane('ordinary'), awaited: this.#pool.lane('awaited') };
 		const detector = new ExternalAwaitDetector(name, endOfTurn);
 		const common = {
 			database: name,
@@ -149,20 +168,21 @@ export class ServerDatabase implements Database {
 		const contention = new Contention({ database: name, runningMax, queuedMax, clock });
 		const shared = {
 			...common,
-			pool: this.#pool,
 			forbidsGroups: async () => this.#isGroupCommitOff || sharing.forbidsGroups(),
 		};
 		this.#writes = {
 			serializable: new GroupQueue({
 				...shared,
+				pool: this.#pool.lane('ordinary'),
 				isolation: 'serializable',
 				policy,
 				contention,
-				hasSpareConnection: hasReserve,
+				spare: hasReserve ? this.#lanes.awaited : undefined,
 			}),
 			// Others may be waiting for the platform, which does not conflict with them.
 			'read-committed': new GroupQueue({
 				...shared,
+				pool: this.#lanes.platform,
 				isolation: 'read-committed',
 				policy: platformPolicy,
 			}),
@@ -172,24 +192,26 @@ export class ServerDatabase implements Database {
 			platformPolicy.measured(ms);
 		};
 		const timing = { measured, roundTripMs: () => policy.roundTripMs };
-		this.#snapshots = new SnapshotQueue({ ...shared, ...size, ...timing });
+		const reads = this.#pool.lane('ordinary');
+		this.#snapshots = new SnapshotQueue({ ...shared, ...size, ...timing, pool: reads });
 		if (hasReserve) {
-			this.#reservedPool = new ConnectionPool(name, { connectionsMax: 1, queuedMax }, connect);
+			this.#reservedPool = poolOf(options, { name, sharing, connectionsMax: 1, queuedMax });
+			this.#reservedLane = this.#reservedPool.lane('reserved');
 			this.reserved = this.#reserve({
 				...common,
 				...timing,
-				pool: this.#reservedPool,
+				pool: this.#reservedLane,
 				connectionsMax: reservedSnapshots,
 			});
 		}
 		notifications.fallBackTo(() => new PolledMessages(this, String(options.random.next())));
-		const parts = { primary: this, connectionsMax, queuedMax, clock, detector };
+		const parts = { primary: this, clock, detector };
 		this.#replica =
 			options.replica &&
 			new ServerReplica({
 				...options.replica,
 				...parts,
-				connect: resetting(options.replica.connect, sharing),
+				pool: poolOf(options.replica, { name, sharing, connectionsMax, queuedMax }),
 			});
 	}
 
@@ -206,7 +228,7 @@ export class ServerDatabase implements Database {
 			isolation: 'read-committed',
 			policy: new GroupPolicy(1),
 			forbidsGroups: async () => this.#isGroupCommitOff,
-			overflow: this.#pool,
+			overflow: this.#lanes.platform,
 		});
 		return {
 			transaction: (work) => this.#write(writes, work),
@@ -236,12 +258,13 @@ export class ServerDatabase implements Database {
 
 	decide(id: string, outcome: 'commit' | 'abort'): Promise<void> {
 		// The connection that writers leave may be in use, for one that holds the turn and waits for this decision.
-		const pool = (this.#pool.isExhausted && this.#reservedPool) || this.#pool;
+		const { awaited } = this.#lanes;
+		const pool = (awaited.isExhausted && this.#reservedLane) || awaited;
 		return this.#track(() => pool.use((connection) => connection.decide(id, outcome)));
 	}
 
 	prepared(): Promise<readonly PreparedTransaction[]> {
-		return this.#track(() => this.#pool.use((connection) => connection.prepared()));
+		return this.#track(() => this.#lanes.awaited.use((connection) => connection.prepared()));
 	}
 
 	#write<T>(
@@ -283,7 +306,8 @@ export class ServerDatabase implements Database {
 		work: (session: ScriptSession) => Promise<T>,
 		options?: ExclusiveOptions,
 	): Promise<T> {
-		const run = () => this.#pool.use((connection) => this.#runExclusive(connection, work, options));
+		const run = () =>
+			this.#pool.hold((connection) => this.#runExclusive(connection, work, options));
 		return this.#track(() => run().finally(() => this.#sharing.forget()));
 	}
 
@@ -361,14 +385,29 @@ function sharingOf(
 	return new PostgresSharing({ ask, clock, sharedNow: declaration?.sharedNow === true });
 }
 
-function resetting(
-	connect: () => Promise<ServerConnection>,
-	sharing: Sharing,
-): () => Promise<ServerConnection> {
-	return async () => {
-		const connection = await connect();
+function poolOf(
+	{ connect: open, shared }: Pick<ServerDatabaseOptions, 'connect' | 'shared'>,
+	{ name, sharing, ...size }: PoolSize & { readonly name: string; readonly sharing: Sharing },
+): ServicePool {
+	const resetting = (connection: ServerConnection): ServerConnection => {
 		connection.resetAfter?.((statement) => sharing.mayLeaveState(statement));
 		return connection;
+	};
+	const connect = async () => resetting(await open());
+	if (shared === undefined) return new ConnectionPool(name, size, connect);
+	const adopt = (connection: ServerConnection) => shared.adopt(resetting(connection));
+	return shared.connections.poolOf(name, size, { connect, adopt });
+}
+
+/** Lets a database adopt only connections to the run of the server that it knows. */
+function continuous({ connections, adopt }: SharedPool, continuity: ServerContinuity): SharedPool {
+	return {
+		connections,
+		async adopt(connection) {
+			if (!(await adopt(connection)) || !continuity.isOfCurrentRun(connection)) return false;
+			await continuity.admit(connection);
+			return true;
+		},
 	};
 }
 

@@ -10,14 +10,17 @@ import type {
 import { databaseLimits } from '../limits.ts';
 import type { ExternalAwaitDetector } from '../session/external-await.ts';
 import type { RunOutcome } from '../session/session-run.ts';
-import { ConnectionPool } from './connection-pool.ts';
+import type { Connections, ServicePool } from './connection-pool.ts';
 import type { ServerConnection } from './server-connection.ts';
 import { ServerTransaction } from './server-transaction.ts';
+import type { SharedPool } from './shared-connections.ts';
 
 /** A server that follows the primary, and the statements that return the position of each. */
 export interface ReplicaServer {
 	/** Opens a connection to the replica. Rejects with the errors of `Database`. */
 	readonly connect: () => Promise<ServerConnection>;
+	/** Set if the connections to the replica are shared with other services. */
+	readonly shared?: SharedPool | undefined;
 	/** For the primary: one row, whose `position` includes every commit. */
 	readonly committed: SqlStatement;
 	/** For the replica: one row with its `position` and `age_ms`, or none if it has ceased to be a replica. */
@@ -27,10 +30,9 @@ export interface ReplicaServer {
 /** Stands for an unknown position. No replica reaches it, so the primary serves the session from then on. */
 const UNREACHABLE = Number.MAX_SAFE_INTEGER;
 
-interface ServerReplicaParts extends ReplicaServer {
+interface ServerReplicaParts extends Pick<ReplicaServer, 'committed' | 'applied'> {
 	readonly primary: Pick<Database, 'name' | 'snapshot'>;
-	readonly connectionsMax: number;
-	readonly queuedMax: number;
+	readonly pool: ServicePool;
 	readonly clock: Pick<Clock, 'setTimer' | 'monotonicMs'>;
 	readonly detector: ExternalAwaitDetector;
 }
@@ -41,13 +43,13 @@ interface ServerReplicaParts extends ReplicaServer {
  */
 export class ServerReplica implements ReadReplica {
 	readonly #parts: ServerReplicaParts;
-	readonly #pool: ConnectionPool;
+	readonly #pool: Connections;
 	#restsUntilMs = Number.NEGATIVE_INFINITY;
 	#lacksPositionUntilMs = Number.NEGATIVE_INFINITY;
 
 	constructor(parts: ServerReplicaParts) {
 		this.#parts = parts;
-		this.#pool = new ConnectionPool(parts.primary.name, parts, parts.connect);
+		this.#pool = parts.pool.lane('ordinary');
 	}
 
 	/** Never rejects, because the work that asks for it has already succeeded. */
@@ -77,7 +79,7 @@ export class ServerReplica implements ReadReplica {
 	}
 
 	close(): Promise<void> {
-		return this.#pool.close();
+		return this.#parts.pool.close();
 	}
 
 	/** Returns `undefined` if the primary must serve the read. */

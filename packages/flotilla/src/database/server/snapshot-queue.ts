@@ -7,7 +7,7 @@ import type { ExternalAwaitDetector } from '../session/external-await.ts';
 import type { RunOutcome } from '../session/session-run.ts';
 import { rejectUnportableValues } from '../statements/portable-statement.ts';
 import { sql } from '../statements/sql.ts';
-import { type ConnectionPool, overloaded } from './connection-pool.ts';
+import { type Connections, overloaded } from './connection-pool.ts';
 import { failed } from './group/group-verdicts.ts';
 import type { ServerConnection, TransactionStart } from './server-connection.ts';
 import { ServerTransaction } from './server-transaction.ts';
@@ -28,7 +28,7 @@ export interface SnapshotQueueParts {
 	/** The name for error messages. */
 	readonly database: string;
 	readonly dialect: Dialect;
-	readonly pool: ConnectionPool;
+	readonly pool: Connections;
 	readonly detector: ExternalAwaitDetector;
 	/** The limit `queuedTransactions`. */
 	readonly queuedMax: number;

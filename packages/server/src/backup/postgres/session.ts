@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Database, SqlRow, SqlSession } from 'flotilla/engine';
-import { toolPrefix } from 'flotilla/internal';
+import { listenerLocks, toolPrefix } from 'flotilla/internal';
 import { fail } from '../options.ts';
 import { literal } from '../tables.ts';
 
@@ -45,9 +45,12 @@ export async function rejectIfInUse(database: Database, sinceMs: number): Promis
 	const find = () =>
 		database.exclusive((session) =>
 			runnerOf(session)(`
-			select pid from pg_stat_activity, current_setting('application_name') as own
+			select pid from pg_stat_activity, current_setting('application_name') as own,
+				lateral (select pid in (select pid from pg_locks where locktype = 'advisory' and objsubid = 2
+					and classid = ${listenerLocks} and objid = hashtext(own)::oid) as listens) as marked
 			where datname = current_database() and pid <> pg_backend_pid() and case
-				when application_name <> own then left(${literal(toolPrefix)} || application_name, 63) = own
+				when application_name <> own and not listens then left(${literal(toolPrefix)} || application_name, 63) = own
+				when not starts_with(application_name, ${literal(toolPrefix)}) then true
 				else coalesce(backend_start < transaction_timestamp() - interval '${Math.ceil(performance.now() - sinceMs)} milliseconds', usename <> session_user)
 			end`),
 		);

@@ -1,6 +1,6 @@
 import type { Isolation } from '../../../host/database.ts';
 import type { RunOutcome } from '../../session/session-run.ts';
-import type { ConnectionPool } from '../connection-pool.ts';
+import type { Connections } from '../connection-pool.ts';
 import type { TransactionStart } from '../server-connection.ts';
 import { GroupConnection } from './group-connection.ts';
 import { groupLimits } from './group-policy.ts';
@@ -14,11 +14,11 @@ import {
 
 export interface AloneParts extends TransactionGroupParts {
 	readonly isolation: Isolation;
-	readonly pool: ConnectionPool;
+	readonly pool: Connections;
 	/** The pool for transactions that run alone, if a slow one must not occupy `pool`. */
-	readonly overflow?: ConnectionPool;
-	/** Whether a transaction that runs alone may use a second connection of the pool, to take its turn. */
-	readonly hasSpareConnection?: boolean;
+	readonly overflow?: Connections;
+	/** Set if a transaction that runs alone may use a second connection, while the first holds its turn. */
+	readonly spare?: Connections | undefined;
 }
 
 export interface Attempt {
@@ -45,16 +45,15 @@ export async function runAlone(
 	// A prepared transaction holds its locks beyond its turn.
 	const hasLost = losses >= groupLimits.lossesBeforeTurns && preparedAs === undefined;
 	for (let member = first, mayReconnect = true; ;) {
-		const run = () =>
-			pool.use(async (server) => {
+		const run = (from = pool) =>
+			from.use(async (server) => {
 				const connection = new GroupConnection(server, start, ignore);
 				const group = new TransactionGroup(connection, alone, parts);
 				await group.add(member);
 				const [only] = await group.end({ preparedAs });
 				return [only as Verdict, connection.failure?.error] as const;
 			});
-		const takesTurn =
-			hasLost && parts.hasSpareConnection === true && policy.takesTurn(clock.monotonicMs());
+		const takesTurn = hasLost && parts.spare !== undefined && policy.takesTurn(clock.monotonicMs());
 		const [verdict, error] = await (takesTurn ? inTurn(parts, start, run) : run());
 		if (typeof verdict !== 'string') return verdict;
 		if (verdict === 'reconnect' && !mayReconnect) return failed(error);
@@ -71,12 +70,12 @@ export async function runAlone(
 async function inTurn<T>(
 	parts: AloneParts,
 	start: TransactionStart,
-	work: () => Promise<T>,
+	work: (from?: Connections) => Promise<T>,
 ): Promise<T> {
 	const held = await (parts.overflow ?? parts.pool).use(async (server) => {
 		const holder = new GroupConnection(server, start, ignore);
 		if (!(await takeTurn(parts, holder))) return undefined;
-		return { result: await work().finally(() => holder.rollBack()) };
+		return { result: await work(parts.spare).finally(() => holder.rollBack()) };
 	});
 	return held === undefined ? work() : held.result;
 }

@@ -27,6 +27,7 @@ export async function costOfSchema(schema: GraphQLSchema): Promise<number> {
 	const cost = new RequestCost(Infinity, () => undefined);
 	const documents = new Documents(schema, { introspection: true });
 	const { operations } = documents.prepare(text, cost) as { operations: readonly OperationPlan[] };
+	const ofDocument = cost.spent;
 	await execute(operations[0]?.bind(undefined, documents.options) as BoundOperation, { cost });
-	return cost.spent * MARGIN;
+	return (cost.spent - ofDocument) * MARGIN;
 }

@@ -208,7 +208,7 @@ export interface LimitsConfig {
 	readonly instanceStallMs?: number | undefined;
 	/** Timeout for the delivery of an event to another process, and for other internal requests. The event is then delivered again. Must be an integer from 15000 to 3600000. Default: `30000`. Variable: `FLOTILLA_LIMITS_PEER_TIMEOUT_MS`. */
 	readonly peerTimeoutMs?: number | undefined;
-	/** How long idempotency records of commands and of delivered events are kept. Retries and redeliveries rely on 7 days, so it can only be raised. Must be an integer from 604800000 to 31622400000. Default: `604800000`. Variable: `FLOTILLA_LIMITS_IDEMPOTENCY_RETENTION_MS`. */
+	/** How long idempotency records are kept. Those of delivered events, of jobs and of calls between services last at least 7 days, because the platform repeats that work. Must be an integer from 86400000 to 31622400000. Default: `604800000`. Variable: `FLOTILLA_LIMITS_IDEMPOTENCY_RETENTION_MS`. */
 	readonly idempotencyRetentionMs?: number | undefined;
 	/** Rows that one `t.all` returns; more fail with `FLOTILLA_ROW_COUNT`. Must be an integer from 10 to 10000000. Default: `100000`. Variable: `FLOTILLA_LIMITS_ROWS_PER_QUERY`. */
 	readonly rowsPerQuery?: number | undefined;
@@ -216,7 +216,7 @@ export interface LimitsConfig {
 	readonly queuedTransactions?: number | undefined;
 	/** Connections of one service to a database server, plus one for notifications. Writes leave one free for the decisions of `atomic`, which therefore needs 2. Must be an integer from 1 to 1000. Default: `10`. Variable: `FLOTILLA_LIMITS_DATABASE_CONNECTIONS`. */
 	readonly databaseConnections?: number | undefined;
-	/** Connections of one process to a database server. Its services share them evenly, but each may always have 3. The registry of a fleet needs up to 3 more. Must be an integer from 1 to 10000. Default: `50`. Variable: `FLOTILLA_LIMITS_DATABASE_CONNECTIONS_PER_PROCESS`. */
+	/** Connections of one process to a database server. Services in one database share a pool of four fifths of their part, and at least 8. Any other service gets an even part, and at least 3. The registry of a fleet needs up to 3 more. Must be an integer from 1 to 10000. Default: `50`. Variable: `FLOTILLA_LIMITS_DATABASE_CONNECTIONS_PER_PROCESS`. */
 	readonly databaseConnectionsPerProcess?: number | undefined;
 	/** Time after which a database server cancels a statement. Must be an integer from 1 to 3600000. Default: `30000`. Variable: `FLOTILLA_LIMITS_STATEMENT_TIMEOUT_MS`. */
 	readonly statementTimeoutMs?: number | undefined;

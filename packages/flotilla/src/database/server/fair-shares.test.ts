@@ -5,9 +5,9 @@ import { FairShares, type Lane } from './fair-shares.ts';
 
 const heldBy = (lanes: readonly Lane[]): number => lanes.reduce((sum, { held }) => sum + held, 0);
 
-test('whatever slow lanes take, the reserve and the first connections stay, and every lane is served', () => {
+test('whatever slow lanes take, the reserve and the first connections stay, and every lane is served', async () => {
 	const step = fc.tuple(fc.nat(29), fc.integer({ min: -2, max: 12 }));
-	fc.assert(
+	await fc.assert(
 		fc.property(
 			fc.integer({ min: 8, max: 60 }),
 			fc.array(step, { size: 'large' }),

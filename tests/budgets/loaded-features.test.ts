@@ -12,6 +12,7 @@ const needed: Readonly<Record<string, readonly string[]>> = {
 	'flotilla/event-sourcing': ['event-sourcing'],
 	'flotilla/internal/replication': ['consensus', 'consensus protocols', 'replication'],
 	'flotilla/locks': ['locks'],
+	'flotilla/shards': ['shards'],
 	'flotilla/projections': ['projections'],
 	'flotilla/replication': ['consensus', 'consensus protocols', 'replication'],
 	'flotilla/sessions': ['sessions'],

@@ -11,6 +11,7 @@ const needed: Readonly<Record<string, readonly string[]>> = {
 	'flotilla/crdt': ['crdt'],
 	'flotilla/event-sourcing': ['event-sourcing'],
 	'flotilla/internal/replication': ['consensus', 'consensus protocols', 'replication'],
+	'flotilla/internal/shards': ['shards'],
 	'flotilla/locks': ['locks'],
 	'flotilla/shards': ['shards'],
 	'flotilla/projections': ['projections'],

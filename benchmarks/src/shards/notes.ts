@@ -12,7 +12,7 @@ export const Notes = contract('notes', {
 	events: { added: { data: z.object({ id: z.string() }), key: 'id' } },
 });
 
-/** What all processes of one subject know. It is JSON. */
+/** The setup of all processes of one subject. It is JSON. */
 export interface NotesSetup {
 	/** The server of each shard. */
 	readonly urls: readonly string[];

@@ -18,7 +18,7 @@ import { nextMissed } from '../model/schedule.ts';
 import type { StoredTimings } from '../model/stored-timings.ts';
 import { handOver, owesRun } from '../store/handover.ts';
 import { cancelJob, keepJob } from '../store/job-keys.ts';
-import { firstKeyOf, insertUnlessTaken, insertJobs, type PlacedJob } from '../store/queue.ts';
+import { firstKeyOf, insertJobs, insertUnlessTaken, type PlacedJob } from '../store/queue.ts';
 import type { Opening } from '../store/rows.ts';
 import { readReplacedSchedule } from '../store/schedules.ts';
 import { JobBatch, type JobBatchParts } from './batch.ts';

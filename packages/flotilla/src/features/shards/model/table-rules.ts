@@ -25,7 +25,7 @@ export interface Table {
 	readonly isGuarded: boolean;
 }
 
-export function isOfPlatform({ name }: Pick<Table, 'name'>): boolean {
+function isOfPlatform({ name }: Pick<Table, 'name'>): boolean {
 	return name.startsWith('flotilla_');
 }
 

@@ -4,10 +4,16 @@ export const eventLimits = {
 	numberingBatchSize: 512,
 	/** Events that one statement reads from the log. */
 	readBatchSize: 512,
-	/** Events of one service in memory for one subscriber. */
+	/** Positions that such a statement searches for the events that its reader wants. */
+	scanSize: 16_384,
+	/** Events of one service in memory for one subscriber, beside those of parked keys that catch up. */
 	readAhead: 2_048,
 	/** Events of one ordering key among these; the others stay in the database and leave room for other keys. */
 	readAheadPerKey: 128,
+	/** Tenants whose backlogs stay in the database while a subscriber gets later events of others; further ones keep the order of the log. */
+	tenantsBehind: 32,
+	/** How long the cursor waits for the backlog of a tenant after later events were delivered: 10 minutes. Then its keys are parked. */
+	overtakingMs: 600_000,
 	/** Characters of a service's broadcasts that wait for connections; beyond it, only connected instances get them. */
 	queuedBroadcastLength: 4_194_304,
 	/** Broadcasts that the subscribers of a service handle concurrently in one process; further ones are lost. */
@@ -28,8 +34,10 @@ export const eventLimits = {
 	attemptsBeforeParking: 5,
 	/** Interval at which the cursor of a reader is saved. After a crash, later events are delivered again. */
 	cursorSaveIntervalMs: 1_000,
-	/** Interval at which the backlog of a subscriber is counted. */
+	/** Interval at which the backlog of a subscriber is counted. Each of its parked keys adds a millisecond. */
 	countIntervalMs: 10_000,
+	/** Events that such a count reads. The rest of a backlog is estimated from them. */
+	countedEvents: 10_000,
 	/** Interval at which old events are deleted. */
 	sweepIntervalMs: 3_600_000,
 	/** Old events that one transaction deletes. */

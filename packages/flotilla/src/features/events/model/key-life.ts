@@ -14,7 +14,7 @@
 //
 // Three more transitions are statements on the rows of parked keys, because any instance may make them. An operator's retry
 // makes a `failed` key `retrying`. An operator's discard makes either of them `backlogged`. A new subscription makes an
-// `idle` key `backlogged` if the cursor has passed events that it wants.
+// `idle` key `backlogged` if the cursor has passed events that it wants. So does a long backlog of its tenant: see `TenantBacklogs`.
 
 import { eventLimits } from '../limits.ts';
 
@@ -173,7 +173,7 @@ function parked(
 	return { state, attempts, isRetry: true, action: 'park', delayMs, error, isReported };
 }
 
-const backlogged: KeyStep = {
+export const backlogged: Key & Parking = {
 	...idleKey,
 	state: 'backlogged',
 	action: 'park',

@@ -9,7 +9,8 @@ test('a cursor passes an event only when it and all before it have been seen', a
 		fc.property(positions, fc.func(fc.nat()), (given, order) => {
 			const wanted = given.toSorted((left, right) => left - right);
 			const progress = new Progress(0);
-			progress.readTo(60, wanted);
+			progress.readTo(60);
+			for (const position of wanted) progress.hold(position);
 			const left = new Set(wanted);
 			for (const position of wanted.toSorted((one, other) => order(one) - order(other))) {
 				progress.seen(position);

@@ -8,8 +8,8 @@ import type { ReaderParts } from './reader-parts.ts';
 export class BacklogGauges {
 	readonly #parts: ReaderParts;
 	readonly #gauges: Readonly<Record<'waiting' | 'age' | 'retrying' | 'failed', Gauge>>;
-	/** The time of the last count, on the monotonic clock. */
-	#countedMs: number;
+	/** The time of the next count, on the monotonic clock. */
+	#dueMs: number;
 	/** The position of the reader at the last count, if that has found nothing. */
 	#emptyAt: number | undefined;
 
@@ -38,15 +38,16 @@ export class BacklogGauges {
 			failed: keys('failed'),
 		};
 		// An empty log has nothing to count.
-		this.#countedMs = parts.head === 0 ? parts.clock.monotonicMs() : Number.NEGATIVE_INFINITY;
+		this.#dueMs =
+			parts.head === 0 ? parts.clock.monotonicMs() + eventLimits.countIntervalMs : -Infinity;
 	}
 
-	/** Counts only at intervals, because counting many events is slow. */
+	/** Counts only at intervals, which grow with the parked keys, because it reads all of those. */
 	async updateIfDue(progress: Progress, mayHaveParked: boolean): Promise<void> {
 		const { clock, database, subscriber, events, claim } = this.#parts;
 		const nowMs = clock.monotonicMs();
-		if (nowMs - this.#countedMs < eventLimits.countIntervalMs) return;
-		this.#countedMs = nowMs;
+		if (nowMs < this.#dueMs) return;
+		this.#dueMs = nowMs + eventLimits.countIntervalMs;
 		const { position, read } = progress;
 		// Another instance may park a key without a new event.
 		const isAlone = (claim?.count ?? 1) === 1;
@@ -55,6 +56,7 @@ export class BacklogGauges {
 			(session) => countBacklog(session, { reader: subscriber.service, events, position }),
 			'read-committed',
 		);
+		this.#dueMs += keys.retrying + keys.failed + keys.backlogged;
 		this.#emptyAt = waiting + keys.retrying + keys.failed === 0 ? position : undefined;
 		const gauges = this.#gauges;
 		gauges.waiting.value = waiting;

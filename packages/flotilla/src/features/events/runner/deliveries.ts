@@ -1,3 +1,4 @@
+import { FairQueue, type Owner } from '../../../call/admission/fair-queue.ts';
 import { sleep } from '../../../call/sleep.ts';
 import { databaseLimits } from '../../../database/limits.ts';
 import { singleStatement } from '../../../database/session/single-statement.ts';
@@ -21,8 +22,8 @@ export interface DeliveryOutcomes {
 export class Deliveries {
 	readonly #parts: ReaderParts;
 	readonly #outcomes: DeliveryOutcomes;
-	/** The keys that wait for a place, in the order of their arrival. */
-	readonly #ready: KeyQueue[] = [];
+	/** The keys that wait for a place, in the order of their arrival. Tenants take turns. */
+	readonly #ready = new FairQueue<Owner & { readonly queue: KeyQueue }>();
 	readonly #timers = new InFlight<Timer>();
 	#inFlight = 0;
 	/** When the events that met an outage are retried, on the monotonic clock. */
@@ -36,8 +37,11 @@ export class Deliveries {
 	}
 
 	deliver(queue: KeyQueue): void {
-		this.#ready.push(queue);
-		this.#deliverReady();
+		if (this.#ready.length === 0 && this.#hasPlace) void this.#deliverFirst(queue);
+		else {
+			this.#ready.push({ group: queue.tenant ?? '', member: '', queue });
+			this.#deliverReady();
+		}
 	}
 
 	deliverAfter(queue: KeyQueue, delayMs: number): void {
@@ -62,7 +66,6 @@ export class Deliveries {
 	/** Begins no more deliveries. */
 	stop(): void {
 		this.#isStopped = true;
-		this.#ready.length = 0;
 		for (const timer of this.#timers.values()) timer.cancel();
 	}
 
@@ -71,15 +74,20 @@ export class Deliveries {
 		if (this.#inFlight > 0) await new Promise<void>((resolve) => (this.#onIdle = resolve));
 	}
 
+	get #hasPlace(): boolean {
+		return this.#inFlight < this.#parts.limits.subscriberConcurrency && !this.#isStopped;
+	}
+
 	#deliverReady(): void {
-		while (this.#inFlight < this.#parts.limits.subscriberConcurrency && !this.#isStopped) {
-			const queue = this.#ready.shift();
-			if (queue === undefined) return;
-			void this.#deliverFirst(queue, queue.waiting[0] as StoredEvent);
+		while (this.#hasPlace) {
+			const next = this.#ready.shift();
+			if (next === undefined) return;
+			void this.#deliverFirst(next.queue);
 		}
 	}
 
-	async #deliverFirst(queue: KeyQueue, event: StoredEvent): Promise<void> {
+	async #deliverFirst(queue: KeyQueue): Promise<void> {
+		const event = queue.waiting[0] as StoredEvent;
 		const { database, subscriber, faults, clock, claim } = this.#parts;
 		this.#inFlight++;
 		if (claim !== undefined) this.#parts.onState?.('event.shared');

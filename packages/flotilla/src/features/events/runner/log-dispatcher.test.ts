@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
+import { storedId, tenantOfId } from '../../../context/tenant-ids.ts';
 import { migrate } from '../../../database/migrations/migrate.ts';
 import { sql } from '../../../database/statements/sql.ts';
 import { FlotillaError } from '../../../errors/flotilla-error.ts';
@@ -187,6 +188,72 @@ test('a key with more events than fit into memory leaves room for others', async
 	const ids = order.slice(3).map((id) => Number(id.split(' ')[1]));
 	assert.deepEqual(ids, [...busy.keys()]);
 });
+
+for (const keys of [1, 40, 3_000]) {
+	test(`the backlog of a tenant on ${keys} keys does not hold up another tenant`, async () => {
+		await using world = await openWorld();
+		await world.subscribe();
+		const large = Array.from({ length: 3_000 }, (_, index) => storedId('large', `${index % keys}`));
+		await world.emit([...large, storedId('small', '0')]);
+		const seen: StoredEvent[] = [];
+		await world.start(async (event) => {
+			seen.push(event);
+			await world.turn();
+		});
+		const isSmall = ({ orderingKey }: StoredEvent) => tenantOfId(orderingKey) === 'small';
+		while (!seen.some(isSmall)) await world.turn();
+		assert.ok(seen.findIndex(isSmall) < 500, `${seen.findIndex(isSmall)} events came first`);
+	});
+}
+
+test('tenants that fall behind, fail and are parked get each event once, and in order', async (t) => {
+	const small = { readAhead: 12, readAheadPerKey: 3, scanSize: 7, tenantsBehind: 2 };
+	const original = { ...eventLimits };
+	t.after(() => void Object.assign(eventLimits, original));
+	const key = fc
+		.tuple(fc.constantFrom('a', 'a', 'a', 'b', 'b', 'c', undefined), fc.nat(6))
+		.map(([tenant, number]) => storedId(tenant, `${number}`));
+	const keys = fc.array(key, { minLength: 30, maxLength: 90 });
+	// How many turns each attempt takes. 0 fails.
+	const attempts = fc.array(fc.nat(4), { minLength: 60, maxLength: 120 });
+	await fc.assert(
+		fc.asyncProperty(
+			keys,
+			attempts,
+			fc.constantFrom(0, 1e9),
+			async (given, turns, overtakingMs) => {
+				Object.assign(eventLimits, small, { overtakingMs });
+				await using world = await openWorld({ isHasty: true });
+				const seen: StoredEvent[] = [];
+				let attempt = 0;
+				await world.start(async (event) => {
+					const taken = turns[attempt++] ?? 1;
+					if (taken === 0) throw new Error('not yet');
+					for (let turn = 0; turn < taken; turn++) await world.turn();
+					seen.push(event);
+				});
+				for (const part of [given.slice(0, 20), given.slice(20, 25), given.slice(25)])
+					await world.emit(part);
+				await world.passed(given.length);
+				while ((await world.parked()).length > 0) await world.turn();
+				assertOnceAndInOrder(seen, given.length);
+			},
+		),
+		{ numRuns: 12, seed: 1 },
+	);
+});
+
+function assertOnceAndInOrder(seen: readonly StoredEvent[], count: number): void {
+	assert.deepEqual(
+		[seen.length, new Set(seen.map(({ position }) => position)).size],
+		[count, count],
+	);
+	for (const events of Map.groupBy(seen, ({ orderingKey }) => orderingKey).values())
+		assert.deepEqual(
+			events,
+			events.toSorted((left, right) => left.position - right.position),
+		);
+}
 
 test('a successor resumes from the saved cursor', async () => {
 	await using world = await openWorld();

@@ -3,7 +3,7 @@ import type { SqlSession } from '../../../host/database.ts';
 import { eventLimits } from '../limits.ts';
 import { longestDelayMs } from '../model/delivery-retries.ts';
 import type { StoredEvent } from '../model/event.ts';
-import type { Key, Parking } from '../model/key-life.ts';
+import { backlogged, type Key, type Parking } from '../model/key-life.ts';
 import { type KeyQueue, type KeyQueues, parkingPosition } from '../model/key-queues.ts';
 import { failedEventId, isDue, type ParkedKey, rowOfKey } from '../model/parked-key.ts';
 import { listParked, parkKey, readParked, releaseKey } from '../store/parked.ts';
@@ -65,14 +65,14 @@ export class ParkedKeys {
 	}
 
 	/** Reads the next events of a key that catches up, as far as the log was read. */
-	read({ key, position }: KeyQueue): Promise<readonly StoredEvent[]> {
+	read({ key, tenant, position }: KeyQueue): Promise<readonly StoredEvent[]> {
 		const { database, subscriber, events } = this.#parts;
 		const range = {
 			reader: subscriber.service,
 			key,
 			events,
 			from: position,
-			until: this.#cursor.progress.read,
+			until: this.#cursor.progress.readOf(tenant),
 			count: eventLimits.readAheadPerKey,
 		};
 		this.#mayExist = true;
@@ -89,6 +89,25 @@ export class ParkedKeys {
 		onState?.('event.parked');
 		this.#dueMs = Math.min(this.#dueMs, row.nextAtMs);
 		if (step.isReported) this.#report(queue, step);
+	}
+
+	/**
+	 * Parks the keys of events that are not in memory, each at its first event.
+	 *
+	 * @throws {ClaimLost}
+	 */
+	async parkBacklog(events: readonly StoredEvent[]): Promise<void> {
+		const { subscriber, clock } = this.#parts;
+		const nowMs = clock.wallMs();
+		const firsts = new Map(events.toReversed().map((one) => [one.orderingKey, one.position]));
+		const rows = [...firsts].map(([key, position]) =>
+			rowOfKey(backlogged, { key, position, nowMs }),
+		);
+		this.#mayExist = true;
+		this.makeDue();
+		await this.#write(async (session) => {
+			await Promise.all(rows.map((row) => parkKey(session, subscriber.service, row)));
+		});
 	}
 
 	/** @throws {ClaimLost} */

@@ -1,4 +1,5 @@
 import { lastingAddress } from '../../../context/identity.ts';
+import { tenantOfId } from '../../../context/tenant-ids.ts';
 import { databaseLimits } from '../../../database/limits.ts';
 import { BackgroundTask } from '../../../host/background-task.ts';
 import { eventLimits } from '../limits.ts';
@@ -12,6 +13,7 @@ import { Deliveries } from './deliveries.ts';
 import { ParkedKeys } from './parked-keys.ts';
 import { ReaderCursor } from './reader-cursor.ts';
 import type { ReaderParts } from './reader-parts.ts';
+import { TenantBacklogs } from './tenant-backlogs.ts';
 
 /**
  * Delivers the log of one service to one subscriber: at least once, in order for each key, many keys at once. It feeds
@@ -27,6 +29,7 @@ export class ReaderQueue {
 	readonly #queues: KeyQueues;
 	readonly #deliveries: Deliveries;
 	readonly #parked: ParkedKeys;
+	readonly #backlogs: TenantBacklogs;
 	readonly #gauges: BacklogGauges;
 	readonly #task: BackgroundTask;
 	/** The keys whose action needs the database, and so waits for the loop. */
@@ -44,6 +47,12 @@ export class ReaderQueue {
 			failed: (queue, failure) => this.#advance(queue, failure),
 		});
 		this.#parked = new ParkedKeys(parts, this.#cursor);
+		this.#backlogs = new TenantBacklogs(parts, {
+			progress: this.#cursor.progress,
+			queues: this.#queues,
+			parked: this.#parked,
+			add: (event) => this.#add(event),
+		});
 		this.#gauges = new BacklogGauges(parts);
 		this.#task = new BackgroundTask({
 			clock: parts.clock,
@@ -100,7 +109,7 @@ export class ReaderQueue {
 		if (head <= read && this.#cursor.isSaved) return;
 		// A read in flight would move the progress back.
 		const maySkip = shareHead <= read && !this.#task.isRunning;
-		if (head > read && maySkip) progress.readTo(head, []);
+		if (head > read && maySkip) progress.readTo(head);
 		this.#cursor.makeDue();
 		if (head > progress.read) this.#readSoon();
 		else this.#task.wake();
@@ -126,10 +135,18 @@ export class ReaderQueue {
 			this.#unsettled.shift();
 		}
 		for (const row of await this.#parked.poll(this.#queues)) await this.#resume(row);
-		await this.#readLog();
+		const hasMore = await this.#readLog();
+		const hasMoreBehind = await this.#backlogs.read();
+		if (hasMore || hasMoreBehind) await this.#continueInNewTurn();
 		await this.#gauges.updateIfDue(this.#cursor.progress, this.mayHaveParked);
 		if (this.#cursor.isDue) await this.#cursor.save();
 		this.#task.wakeIn(this.#idleMs());
+	}
+
+	/** An embedded database responds within the turn, so one turn would read a whole backlog. */
+	#continueInNewTurn(): Promise<void> {
+		this.#task.wake();
+		return new Promise((resolve) => this.#parts.clock.defer(resolve));
 	}
 
 	#roundFailed(error: unknown): void {
@@ -159,13 +176,14 @@ export class ReaderQueue {
 		this.#task.wake();
 	}
 
-	async #readLog(): Promise<void> {
+	/** Returns whether more may follow. */
+	async #readLog(): Promise<boolean> {
 		const { reads, subscriber, faults, clock, claim } = this.#parts;
 		const nowMs = clock.monotonicMs();
-		if (nowMs < this.#readDueMs) return;
+		if (nowMs < this.#readDueMs) return false;
 		const most = faults?.strikes('point.small-batch') === true ? 1 : eventLimits.readBatchSize;
 		const count = Math.min(most, this.#queues.room);
-		if (count <= 0) return;
+		if (count <= 0) return false;
 		// With a claim, `polled` announces new events. The periodic read only detects a lost claim.
 		if (claim !== undefined) this.#readDueMs = nowMs + eventLimits.countIntervalMs;
 		const after = this.#cursor.progress.read;
@@ -175,6 +193,7 @@ export class ReaderQueue {
 			: reads.shared(range));
 		this.#take(position, events);
 		if (isFull) this.#readSoon();
+		return isFull;
 	}
 
 	#canTake(events: readonly StoredEvent[]): boolean {
@@ -187,20 +206,24 @@ export class ReaderQueue {
 
 	/** Takes the wanted events of the log up to `position`. */
 	#take(position: number, events: readonly StoredEvent[]): void {
-		this.#cursor.progress.readTo(
-			position,
-			events.map((event) => event.position),
-		);
+		this.#cursor.progress.readTo(position);
 		for (const event of events) {
-			const opened = this.#queues.add(event);
-			if (opened !== undefined) this.#act(opened);
+			const tenant = tenantOfId(event.orderingKey);
+			if (tenant === undefined || !this.#backlogs.leavesInLog(tenant, event.position))
+				this.#add(event);
 		}
+	}
+
+	#add(event: StoredEvent): void {
+		const opened = this.#queues.add(event);
+		if (opened !== undefined) this.#act(opened);
 	}
 
 	#delivered(queue: KeyQueue): void {
 		const wasFull = this.#queues.room <= 0;
 		this.#advance(queue, { type: 'delivered', rest: this.#queues.shift(queue) });
-		if (wasFull) this.#task.wake();
+		if (wasFull || (queue.tenant !== undefined && this.#backlogs.wantsRead(queue.tenant)))
+			this.#task.wake();
 	}
 
 	#advance(queue: KeyQueue, event: KeyEvent): void {

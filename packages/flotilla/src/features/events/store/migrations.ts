@@ -263,6 +263,16 @@ const pendingIndex: Migration = {
 	sql: 'create index concurrently if not exists flotilla_log_pending on flotilla_log (entry) where is_pending is not null;',
 };
 
+/** A retry makes all parked keys due at the same time, and each poll would sort them. */
+const parkedOrder: Migration = {
+	name: 'flotilla-0084-parked-in-order',
+	transaction: false,
+	sql: `
+create index concurrently if not exists flotilla_parked_in_order on flotilla_parked (reader, next_at_ms, ordering_key);
+drop index concurrently if exists flotilla_parked_by_time;
+`,
+};
+
 /** The tables of messaging in the database of each service that emits events. */
 export const messagingMigrations: readonly Migration[] = [
 	outboxMigration,
@@ -279,4 +289,5 @@ export const messagingMigrations: readonly Migration[] = [
 	identityMigration,
 	tenantsMigration,
 	...completingMigrations,
+	parkedOrder,
 ];

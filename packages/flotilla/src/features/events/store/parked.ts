@@ -1,11 +1,12 @@
 import { setBased } from '../../../database/statements/set-based.ts';
 import { list, type Sql, sql } from '../../../database/statements/sql.ts';
 import type { SqlRow, SqlSession } from '../../../host/database.ts';
+import { eventLimits } from '../limits.ts';
 import type { StoredEvent } from '../model/event.ts';
 import type { ParkedState } from '../model/key-life.ts';
 import { neverMs, type ParkedKey } from '../model/parked-key.ts';
 import { keyHash, type Share } from '../model/share.ts';
-import { columns, isOneOf, toEvent } from './log.ts';
+import { columns, isOneOf, newestPosition, toEvent } from './log.ts';
 import { isRowInShare } from './shares.ts';
 import { readEventsOfKey } from './unread-events.ts';
 
@@ -102,7 +103,7 @@ export async function setParkedAside(
 
 /** The work that waits for a subscriber. */
 interface Backlog {
-	/** The events after its position, so without those of parked keys. */
+	/** The events after its position, so without those of parked keys. Beyond `eventLimits.countedEvents` it is an estimate, and never 0. */
 	readonly waiting: number;
 	/** The time when the oldest of them was emitted; `undefined` when none waits. */
 	readonly oldestAtMs: number | undefined;
@@ -122,17 +123,25 @@ export async function countBacklog(
 	const after = events.length === 0 ? Number.MAX_SAFE_INTEGER : position;
 	const { rows } = await session.query(sql`
 		select * from (
-			select count(*) as events, min(emitted_at_ms) as oldest from flotilla_log
-			where position > ${after} and ${isOneOf(events)}
+			select count(wanted_ms) as events, min(wanted_ms) as oldest, count(*) as counted, max(position) as last,
+				${newestPosition} as newest
+			from (
+				select position, case when ${isOneOf(events)} then emitted_at_ms end as wanted_ms from flotilla_log
+				where position > ${after} order by position limit ${eventLimits.countedEvents}) as first
 		) as logged, (
 			select count(case when attempts > 0 and next_at_ms <> ${neverMs} then 1 end) as retrying,
 				count(case when attempts > 0 and next_at_ms = ${neverMs} then 1 end) as failed,
 				count(case when attempts = 0 then 1 end) as backlogged
 			from flotilla_parked where reader = ${reader}
 		) as parked`);
-	const { events: waiting, oldest, retrying, failed, backlogged } = rows[0] as SqlRow;
+	const { oldest, counted, last, newest, retrying, failed, backlogged, ...row } = rows[0] as SqlRow;
+	const wanted = Number(row.events);
+	const uncounted =
+		Number(counted) < eventLimits.countedEvents ? 0 : Math.max(0, Number(newest) - Number(last));
+	const estimated =
+		uncounted && Math.ceil((uncounted * Math.max(wanted, 1)) / (Number(last) - after));
 	return {
-		waiting: Number(waiting),
+		waiting: wanted + estimated,
 		oldestAtMs: oldest === null ? undefined : Number(oldest),
 		keys: { retrying: Number(retrying), failed: Number(failed), backlogged: Number(backlogged) },
 	};

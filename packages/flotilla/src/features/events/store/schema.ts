@@ -76,7 +76,7 @@ create table flotilla_parked (
 	key_hash bigint,
 	primary key (reader, ordering_key)
 );
-create index flotilla_parked_by_time on flotilla_parked (reader, next_at_ms);`;
+create index flotilla_parked_in_order on flotilla_parked (reader, next_at_ms, ordering_key);`;
 
 /** Subscriptions that come later than their events: see `start-points.ts` and `backfill.ts`. The first row is for `log-deletion.ts`. */
 const lateSubscriptions = `

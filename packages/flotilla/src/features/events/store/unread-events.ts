@@ -1,4 +1,6 @@
+import { endsWith } from '../../../admin/filter-conditions.ts';
 import { lastingAddress } from '../../../context/identity.ts';
+import { storedId } from '../../../context/tenant-ids.ts';
 import { list, type Sql, sql } from '../../../database/statements/sql.ts';
 import type { SqlRow, SqlSession } from '../../../host/database.ts';
 import { eventLimits } from '../limits.ts';
@@ -15,6 +17,10 @@ export interface ReadRange {
 	/** The lasting addresses of the wanted events; at least one. */
 	readonly events: readonly string[];
 	readonly after: number;
+	/** The last position to read. In any case a read searches only `eventLimits.scanSize` positions. */
+	readonly until?: number;
+	/** Limits the keys to those of a tenant. Only for `readEvents`. */
+	readonly tenant?: string;
 	readonly count: number;
 	/** Limits the keys. A claim that another instance has taken over reads nothing. */
 	readonly claim?: Claim | undefined;
@@ -34,11 +40,13 @@ export interface ReadEvents {
  * @throws {ClaimLost}
  */
 export async function readEvents(session: SqlSession, range: ReadRange): Promise<ReadEvents> {
-	const { reader, claim } = range;
+	const { reader, claim, tenant } = range;
+	const ofTenant =
+		tenant === undefined ? sql`` : sql`${endsWith(sql`ordering_key`, storedId(tenant, ''))} and`;
 	const { rows } = await session.query(
 		nextEvents(range, {
 			selected: columns,
-			isWanted: sql`not ${isParkedFor(sql`${reader}`)}`,
+			isWanted: sql`${ofTenant} not ${isParkedFor(sql`${reader}`)}`,
 			isAllowed: isClaimed(reader, claim),
 		}),
 	);
@@ -81,7 +89,7 @@ function isParkedFor(readers: Sql): Sql {
 
 /** Selects no row unless `isAllowed`, and one with only the newest position if there is no event. */
 function nextEvents(
-	{ events, after, count, claim }: ReadRange,
+	{ events, after, until, count, claim }: ReadRange,
 	{ selected, isWanted, isAllowed }: Readonly<Record<'selected' | 'isWanted' | 'isAllowed', Sql>>,
 ): Sql {
 	return sql`
@@ -89,17 +97,25 @@ function nextEvents(
 			(select ${newestPosition} as position) as newest
 			left join (
 				select ${selected} from flotilla_log
-				where position > ${after} and ${isOneOf(events)} and ${isRowInShare(claim)} and ${isWanted}
+				where position > ${after} and position <= ${endOfScan(after, until)}
+					and ${isOneOf(events)} and ${isRowInShare(claim)} and ${isWanted}
 				order by position ${count === eventLimits.readBatchSize ? readAtOnce : sql`limit ${count}`}
 			) as next on 1 = 1
 		where ${isAllowed}
 		order by next.position`;
 }
 
-function toReadEvents(rows: readonly SqlRow[], { after, count }: ReadRange): ReadEvents {
+function endOfScan(after: number, until = Infinity): number {
+	return Math.min(until, after + eventLimits.scanSize);
+}
+
+function toReadEvents(rows: readonly SqlRow[], { after, until, count }: ReadRange): ReadEvents {
 	const found = rows.filter((row) => row.position !== null).map(toEvent);
-	const last = found.length < count ? Number(rows[0]?.newest) : found.at(-1)?.position;
-	return { events: found, isFull: found.length === count, position: Math.max(after, last ?? 0) };
+	const newest = Number(rows[0]?.newest);
+	const end = Math.min(newest, endOfScan(after, until));
+	const last = found.length < count ? end : found.at(-1)?.position;
+	const isFull = found.length === count || end < newest;
+	return { events: found, isFull, position: Math.max(after, last ?? 0) };
 }
 
 /** Reads the events of one ordering key from `from` to `until`, both included, in order. */

@@ -6,8 +6,9 @@ import { test } from 'node:test';
 import { migrate } from '../database/migrations/migrate.ts';
 import type { Database } from '../host/database.ts';
 import { nodeHost } from '../node/node-host.ts';
+import { sweepRecords } from './expired-records.ts';
 import { idempotencyMigrations } from './idempotency-migrations.ts';
-import { findRecord, insertOnlyRecord, insertRecord, sweepRecords } from './idempotency-store.ts';
+import { findRecord, insertOnlyRecord, insertRecord } from './idempotency-store.ts';
 import { workLimits } from './limits.ts';
 
 const key = { scope: 's', key: 'k' };
@@ -92,11 +93,9 @@ test('a sweep deletes what has expired and nothing else, some at a time', async 
 			await insertRecord(session, { scope: `s${index % 3}`, key: `${index}` }, record, times);
 		}
 	});
-	const sweep = () => database.transaction((session) => sweepRecords(session, 100));
-	assert.deepEqual(
-		[await sweep(), await sweep(), await sweep()],
-		[workLimits.sweepBatchSize, 20, 0],
-	);
+	const sweep = (fromMs: number) =>
+		sweepRecords(database, { fromMs, nowMs: 100 }, async () => new Set());
+	assert.deepEqual([await sweep(0), await sweep(99)], [99, undefined]);
 	const { rows } = await database.snapshot((session) =>
 		session.query({ strings: ['select count(*) as count from flotilla_once'], values: [] }),
 	);

@@ -4,7 +4,6 @@ import { setBased } from '../database/statements/set-based.ts';
 import { type Sql, sql } from '../database/statements/sql.ts';
 import type { BatchKind, SqlRow, SqlSession } from '../host/database.ts';
 import { type CommandForms, compareInputs, type IdempotencyRecord } from './idempotency-record.ts';
-import { workLimits } from './limits.ts';
 import { isEncrypted } from './result-cipher.ts';
 
 /**
@@ -269,16 +268,6 @@ export async function claimFromGuests(
 	const ofGuests = { scope: asGuest.scope, key, untilSwept, holder };
 	if (await insertRecord(session, ofGuests, claim, { ...times, isExpectedNew: true })) return true;
 	return (await findRecord(session, recordKey, times.nowMs)) === undefined;
-}
-
-/** Deletes some expired records without a holder, and returns their number. */
-export async function sweepRecords(session: SqlSession, nowMs: number): Promise<number> {
-	const { changes } = await session.query(sql`
-		delete from flotilla_once where (scope, key) in (
-			select scope, key from flotilla_once
-			where expires_at_ms < ${nowMs} and holder is null
-			limit ${workLimits.sweepBatchSize})`);
-	return changes;
 }
 
 /**

@@ -3,8 +3,7 @@ import { BackgroundTask } from '../host/background-task.ts';
 import type { Host } from '../host/host.ts';
 import type { Telemetry } from '../telemetry/telemetry.ts';
 import { sweepAttempts } from './attempt-store.ts';
-import { sweepHeldRecords } from './held-records.ts';
-import { sweepRecords } from './idempotency-store.ts';
+import { sweepRecords } from './expired-records.ts';
 import { workLimits } from './limits.ts';
 import type { UnitOfWork } from './unit-of-work.ts';
 
@@ -47,18 +46,15 @@ export class RecordSweeper {
 				telemetry.log('warn', 'the clock has jumped forward by more than a day', { service });
 			}
 			try {
-				let swept: number;
-				do {
-					swept = await database.transaction((session) => {
-						sweepAttempts(session, nowMs - workLimits.crashRetentionMs);
-						return sweepRecords(session, nowMs);
-					});
-				} while (swept === workLimits.sweepBatchSize && this.#task.isActive);
-				do {
-					swept = await sweepHeldRecords(database, nowMs, (holders) =>
+				await database.transaction(async (session) =>
+					sweepAttempts(session, nowMs - workLimits.crashRetentionMs),
+				);
+				let fromMs: number | undefined = Number.MIN_SAFE_INTEGER;
+				while (fromMs !== undefined && this.#task.isActive) {
+					fromMs = await sweepRecords(database, { fromMs, nowMs }, (holders) =>
 						hooks.livingHolders(holders),
 					);
-				} while (swept === workLimits.sweepBatchSize && this.#task.isActive);
+				}
 			} catch (error) {
 				const fields = { service, error: String(error) };
 				telemetry.log('warn', 'expired idempotency records could not be deleted', fields);

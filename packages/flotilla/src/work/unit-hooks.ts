@@ -1,7 +1,7 @@
 import type { Branch } from '../call/atomic-calls.ts';
 import type { Context } from '../context/context.ts';
 import type { SqlSession } from '../host/database.ts';
-import type { LivingHolders } from './held-records.ts';
+import type { LivingHolders } from './expired-records.ts';
 
 /** A snapshot that a call asks for. */
 export interface SnapshotRequest extends Pick<Context, 'cancellation'> {

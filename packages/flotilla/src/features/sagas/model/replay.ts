@@ -1,6 +1,7 @@
 import { storableText } from '../../../errors/error-text.ts';
 import type { Incompatibility } from './incompatibility.ts';
 import { type Entry, hasOutcome, type Journal } from './journal.ts';
+import { MinQueue } from './min-queue.ts';
 import { readValue } from './stored-value.ts';
 import { type Races, WatchedPromise } from './watched-promise.ts';
 
@@ -38,7 +39,7 @@ export class Replay {
 	readonly #patches = new Map<string, boolean>();
 	readonly #questions = new Map<string, Question>();
 	/** The outcomes that it has asked for, and has yet to get. */
-	readonly #ready = new Map<string, Entry>();
+	readonly #ready = new MinQueue<Entry>((left, right) => left.number - right.number);
 	readonly #names = new Map<string, number>();
 	readonly #races: Races = new WeakMap();
 	#turn: Turn = {};
@@ -107,20 +108,16 @@ export class Replay {
 
 	/** Takes the outcome of a step that the code has asked for. */
 	offer(entry: Entry): void {
-		this.#ready.set(entry.step, entry);
+		this.#ready.push(entry);
 	}
 
 	/** Gives the code the oldest outcome that it waits for. Returns false if there is none. Throws like its reader. */
 	deliverNext(): boolean {
-		let next: Entry | undefined;
-		for (const entry of this.#ready.values()) {
-			if (!(next && next.number < entry.number)) next = entry;
-		}
+		const next = this.#ready.shift();
 		if (next === undefined) return false;
 		const { resolve, reject, read, turn } = this.#questions.get(next.step) as Question;
 		this.#turn = { step: next.step, cause: turn };
 		this.#questions.delete(next.step);
-		this.#ready.delete(next.step);
 		if (next.state === 'rejected') reject(readValue(next.value));
 		else resolve(read(next));
 		return true;

@@ -25,17 +25,14 @@ export interface Rivals {
  * loser cannot be told from a parallel branch. So the waits for one signal must begin together, or one after the other.
  */
 export class SignalOrder {
-	/** Both by step. */
-	readonly #open = new Map<string, Receiver>();
-	readonly #served = new Map<string, Receiver>();
+	readonly #open = new Receivers();
+	readonly #served = new Receivers();
 
 	begin(step: string, receiver: Receiver): Rivals {
-		const isRival = ({ signals, turn }: Receiver): boolean =>
-			turn !== receiver.turn && signals.some((name) => receiver.signals.includes(name));
-		const open = [...this.#open].filter(([, one]) => isRival(one) && one.outcome.isAwaited);
-		const served = [...this.#served].filter(([, one]) => isRival(one)).map(([other]) => other);
+		const open = [...this.#open.rivalsOf(receiver)].filter(([, one]) => one.outcome.isAwaited);
+		const served = [...this.#served.rivalsOf(receiver).keys()];
 		for (const other of served) this.#served.delete(other);
-		this.#open.set(step, receiver);
+		this.#open.add(step, receiver);
 		return {
 			open: open.map(([other]) => other),
 			served: served.filter((other) => !follows(receiver.turn, other)),
@@ -43,14 +40,50 @@ export class SignalOrder {
 	}
 
 	end(step: string, hasSignal: boolean): void {
-		const receiver = this.#open.get(step);
-		if (hasSignal && receiver?.outcome.isAwaited) this.#served.set(step, receiver);
+		const receiver = this.#open.byStep.get(step);
+		if (hasSignal && receiver?.outcome.isAwaited) this.#served.add(step, receiver);
 		this.#open.delete(step);
+	}
+
+	hasLost(step: string): boolean {
+		return this.#open.byStep.get(step)?.outcome.hasLost === true;
 	}
 
 	/** The steps whose waits have lost a race. Neither a signal nor their time ends them, until the code awaits them again. */
 	get losers(): readonly string[] {
-		return [...this.#open].filter(([, { outcome }]) => outcome.hasLost).map(([step]) => step);
+		return [...this.#open.byStep.keys()].filter((step) => this.hasLost(step));
+	}
+}
+
+/** Receivers by step, and by signal and turn: thousands may begin together. */
+class Receivers {
+	readonly byStep = new Map<string, Receiver>();
+	readonly #bySignal = new Map<string, Map<Turn, Map<string, Receiver>>>();
+
+	add(step: string, receiver: Receiver): void {
+		this.byStep.set(step, receiver);
+		for (const name of receiver.signals) {
+			const turns = this.#bySignal.getOrInsert(name, new Map());
+			turns.getOrInsert(receiver.turn, new Map()).set(step, receiver);
+		}
+	}
+
+	delete(step: string): void {
+		const receiver = this.byStep.get(step);
+		if (receiver === undefined) return;
+		this.byStep.delete(step);
+		for (const name of receiver.signals) {
+			const turns = this.#bySignal.get(name);
+			const ofTurn = turns?.get(receiver.turn);
+			ofTurn?.delete(step);
+			if (ofTurn?.size === 0) turns?.delete(receiver.turn);
+		}
+	}
+
+	/** Those of other turns that wait for one of its signals, by step. */
+	rivalsOf({ signals, turn }: Receiver): ReadonlyMap<string, Receiver> {
+		const turns = signals.flatMap((name) => [...(this.#bySignal.get(name) ?? [])]);
+		return new Map(turns.flatMap(([other, ofTurn]) => (other === turn ? [] : [...ofTurn])));
 	}
 }
 

@@ -3,7 +3,14 @@ import { FlotillaError } from '../../../errors/flotilla-error.ts';
 import type { Clock, Timer } from '../../../host/clock.ts';
 import type { Entry, Journal } from '../model/journal.ts';
 import { SignalOrder } from '../model/signal-order.ts';
-import { firstEnd, type Signal, type Suspension, type WaitInputs } from '../model/waits.ts';
+import { type BegunWait, WaitIndex } from '../model/wait-index.ts';
+import {
+	firstEnd,
+	type Signal,
+	type Suspension,
+	type WaitEnd,
+	type WaitInputs,
+} from '../model/waits.ts';
 
 /** A sleep, or a wait for a signal. */
 export interface Wait {
@@ -39,13 +46,16 @@ export class OpenWaits {
 	readonly #parts: OpenWaitsParts;
 	readonly #waiter: Waiter;
 	readonly #waits = new Map<string, Wait>();
+	/** The steps of those that no poll has seen yet. The others are in the index. */
+	readonly #added: string[] = [];
+	readonly #index = new WaitIndex();
 	/** The signals that were read and not taken, in order. */
 	readonly #signals = new Set<Signal>();
 	/** The signals that each wait has passed over. They stay stored until it has taken another one, so that a fixed schema gets them. */
 	readonly #unreadable = new Map<string, { readonly signal: Signal; readonly problem: string }[]>();
 	#lastSignal = 0;
 	#suspension: Suspension | undefined;
-	/** The waits that the last poll has left out. */
+	/** The waits that the poll of the suspension has left out. */
 	#losers: ReadonlySet<string> = new Set();
 	#isPolling = false;
 	#timer: Timer | undefined;
@@ -57,7 +67,7 @@ export class OpenWaits {
 
 	/** How long the saga may sleep; `undefined` unless the last poll has found no wait that is over. */
 	get suspension(): Suspension | undefined {
-		if (this.#losers.size === 0) return this.#suspension;
+		if (this.#suspension === undefined || this.#losers.size === 0) return this.#suspension;
 		const remaining = this.order.losers.filter((step) => this.#losers.has(step));
 		return remaining.length === this.#losers.size ? this.#suspension : undefined;
 	}
@@ -68,6 +78,7 @@ export class OpenWaits {
 
 	add(step: string, wait: Wait): void {
 		this.#waits.set(step, wait);
+		this.#added.push(step);
 		this.#suspension = undefined;
 	}
 
@@ -88,22 +99,27 @@ export class OpenWaits {
 			if (this.#signals.size > 0) await this.#waiter.caughtUp();
 			// A wait that was added during the read must not start at this older time. The next poll starts it.
 			if (this.#waits.size > waits) return;
-			this.#losers = new Set(this.order.losers);
-			const open = [...this.#waits].map(([step, { signals, forMs }]) => {
-				const untilMs = this.#untilMs(step, nowMs + forMs);
-				return this.#losers.has(step)
-					? { step, signals: [], untilMs: Infinity }
-					: { step, signals, untilMs, takesLate: this.#unreadable.has(step) };
-			});
-			const first = firstEnd(open, [...this.#signals]);
-			if (first === undefined) return;
-			const { wait, atMs, signal } = first;
-			if (signal !== undefined) await this.#take(wait.step, signal, ended);
-			else if (atMs <= nowMs) ended(this.#timeOut(wait.step));
+			const first = this.#firstEnd(nowMs);
+			const atMs = first?.atMs ?? Infinity;
+			if (first?.signal !== undefined) await this.#take(first.wait.step, first.signal, ended);
+			else if (first !== undefined && atMs <= nowMs) ended(this.#timeOut(first.wait.step));
 			else this.#suspend({ untilMs: atMs, signalled }, atMs - nowMs);
 		} finally {
 			this.#isPolling = false;
 		}
+	}
+
+	/** Begins the waits that were added. Returns `undefined` if all have lost their races. */
+	#firstEnd(nowMs: number): WaitEnd<BegunWait> | undefined {
+		for (const step of this.#added.splice(0)) {
+			const { signals, forMs } = this.#waits.get(step) as Wait;
+			this.#index.add({ step, signals, untilMs: this.#untilMs(step, nowMs + forMs) });
+		}
+		const signals = [...this.#signals];
+		const candidates = this.#index
+			.candidates(new Set(signals.map(({ name }) => name)), (step) => this.order.hasLost(step))
+			.map((wait) => ({ ...wait, takesLate: this.#unreadable.has(wait.step) }));
+		return firstEnd(candidates, signals);
 	}
 
 	async #take(step: string, signal: Signal, ended: (outcome: Entry) => void): Promise<void> {
@@ -136,6 +152,7 @@ export class OpenWaits {
 	#end(step: string, value: string): Entry {
 		const outcome = this.#parts.journal.note({ step, state: 'done', value, isCompensable: false });
 		this.#waits.delete(step);
+		this.#index.delete(step);
 		return outcome;
 	}
 
@@ -152,6 +169,7 @@ export class OpenWaits {
 	/** If steps run concurrently, the attempt continues and polls again. */
 	#suspend(suspension: Suspension, forMs: number): void {
 		this.#suspension = suspension;
+		this.#losers = new Set(this.order.losers);
 		this.#timer?.cancel();
 		this.#timer = this.#parts.clock.setTimer(Math.min(forMs, databaseLimits.pollIntervalMs), () => {
 			this.#suspension = undefined;

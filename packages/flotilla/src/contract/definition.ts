@@ -168,7 +168,7 @@ export interface LaneOptions {
 	readonly concurrency?: number;
 	/** How many jobs start per second, 0.001 to 1_000. Default: no limit. Use it for an external server with a rate limit. */
 	readonly perSecond?: number;
-	/** Whether the groups of jobs take turns, so that the backlog of one does not delay the others. A group is a tenant by default. */
+	/** Whether the groups of jobs take turns, so that the backlog of one does not delay the others. A group is a tenant, unless the job names another. Default: `true`. */
 	readonly fair?: boolean;
 	/** How many jobs of one group run at once, 1 to 1_024. It implies `fair`. Default: no limit. */
 	readonly concurrencyPerGroup?: number;

@@ -9,7 +9,7 @@ import { limitTable } from '../limits.ts';
  * @throws {FlotillaError} `FLOTILLA_CONTRACT_INVALID`
  */
 export function checkLane(address: string, lane: LaneOptions): void {
-	const { concurrency, concurrencyPerGroup, perSecond, fair = false } = lane;
+	const { concurrency, concurrencyPerGroup, perSecond, fair = true } = lane;
 	for (const [name, value] of Object.entries({ concurrency, concurrencyPerGroup })) {
 		if (value !== undefined) checkRange(address, name, value, 1, limitTable.jobConcurrency.max);
 	}

@@ -112,7 +112,10 @@ class Jobs implements FeatureInstance {
 	}
 
 	async close(): Promise<void> {
-		await Promise.all([...this.#queues.values()].map(({ dispatcher }) => dispatcher?.close()));
+		const queues = [...this.#queues.values()];
+		await Promise.all(
+			queues.flatMap(({ dispatcher, count }) => [dispatcher?.close(), count.close()]),
+		);
 	}
 
 	/**

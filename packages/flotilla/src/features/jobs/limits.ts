@@ -4,8 +4,12 @@ export const jobLimits = {
 	newerVersionDelayMs: 2_000,
 	/** How far in the future a job may be due, and how long a saga may wait: 10 years. */
 	delayMaxMs: 315_576_000_000,
-	/** Rejected jobs that one statement deletes, and jobs of one service that ask for their sagas at once. */
+	/** Jobs of one service that ask for their sagas at once. */
 	readBatchSize: 64,
+	/** Rejected jobs that one transaction deletes. */
+	sweepBatchSize: 1_000,
+	/** Jobs that one statement counts. */
+	countBatchSize: 10_000,
 	/** Jobs that one statement puts in line when they are due, or in the order of their keys. */
 	orderingBatchSize: 1_000,
 	/** Outcomes of jobs that one transaction records, and jobs of one lane that it claims. */

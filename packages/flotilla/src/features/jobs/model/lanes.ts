@@ -227,7 +227,10 @@ function takenBy({ taken }: Lane): number {
 	return taken.normal + taken.background;
 }
 
-function earlier(left: Position | undefined, right: Position | undefined): Position | undefined {
+export function earlier(
+	left: Position | undefined,
+	right: Position | undefined,
+): Position | undefined {
 	if (left === undefined || right === undefined) return left ?? right;
 	return (left.place - right.place || left.entry - right.entry) <= 0 ? left : right;
 }

@@ -1,11 +1,12 @@
 import { sharedNow } from '../../../database/clocks/shared-clock.ts';
+import { BackgroundTask } from '../../../host/background-task.ts';
 import type { Clock } from '../../../host/clock.ts';
 import type { Database } from '../../../host/database.ts';
 import type { Limits } from '../../../limits.ts';
 import type { Gauge } from '../../../telemetry/series.ts';
 import type { Telemetry } from '../../../telemetry/telemetry.ts';
 import { jobLimits } from '../limits.ts';
-import { countJobs, deleteRejected, type JobCounts } from '../store/queue.ts';
+import { type CountedJobs, countJobs, deleteRejected, type JobCounts } from '../store/queue.ts';
 
 export interface JobCountParts {
 	/** The database of the sending service. */
@@ -22,6 +23,7 @@ export class JobCount {
 	readonly #parts: JobCountParts;
 	readonly #gauges: Readonly<Record<keyof JobCounts, Gauge>>;
 	readonly #age: Gauge;
+	readonly #sweeper: BackgroundTask;
 	#countedMs = Number.NEGATIVE_INFINITY;
 	#tookMs = 0;
 	#total = 0;
@@ -44,6 +46,19 @@ export class JobCount {
 			'How long the oldest due job has waited for its first attempt.',
 			{ 'messaging.destination.name': database.name },
 		);
+		this.#sweeper = new BackgroundTask({
+			clock: parts.clock,
+			run: () => this.#sweep(),
+			onError: (error) => {
+				const fields = { service: database.name, error: String(error) };
+				telemetry.log('warn', 'rejected jobs could not be deleted', fields);
+			},
+		});
+		this.#sweeper.start(Infinity);
+	}
+
+	close(): Promise<void> {
+		return this.#sweeper.close();
 	}
 
 	/** Whether the service has as many jobs as it may. */
@@ -77,20 +92,44 @@ export class JobCount {
 	/** Counts the jobs, unless that was done recently. */
 	async refresh(): Promise<void> {
 		if (!this.#isDue) return;
-		const { database, clock, limits } = this.#parts;
+		const { clock } = this.#parts;
 		this.#countedMs = clock.monotonicMs();
 		this.#added = 0;
 		this.#ended = 0;
-		const now = sharedNow(database, clock);
-		const counts = await database.snapshot((session) => countJobs(session, now), 'read-committed');
+		const counts = await this.#count();
 		this.#tookMs = clock.monotonicMs() - this.#countedMs;
 		for (const state of states) this.#gauges[state].value = counts[state];
-		this.#age.value = Math.max(0, counts.waitedMs) / 1_000;
+		this.#age.value = counts.waitedMs / 1_000;
 		this.#total = states.reduce((sum, state) => sum + counts[state], 0);
-		if (counts.failed === 0) return;
-		await database.transaction(
-			(session) => deleteRejected(session, now, limits.rejectedJobRetentionMs),
+		if (counts.failed > 0) this.#sweeper.wake();
+	}
+
+	/** Takes a turn of the event loop for each batch, because an embedded database blocks it. */
+	async #count(): Promise<CountedJobs> {
+		const { database, clock } = this.#parts;
+		const sum = { due: 0, delayed: 0, retrying: 0, failed: 0, waitedMs: 0 };
+		for (let after = 0; ;) {
+			const now = sharedNow(database, clock);
+			const batch = await database.snapshot(
+				(session) => countJobs(session, now, after),
+				'read-committed',
+			);
+			for (const state of states) sum[state] += batch[state];
+			sum.waitedMs = Math.max(sum.waitedMs, batch.waitedMs);
+			if (batch.rest === undefined) return sum;
+			after = batch.rest;
+			await new Promise<void>((resolve) => clock.defer(resolve));
+		}
+	}
+
+	/** Goes on until none is left, however rare the counts are. */
+	async #sweep(): Promise<void> {
+		const { database, clock, limits } = this.#parts;
+		const hasMore = await database.transaction(
+			(session) =>
+				deleteRejected(session, sharedNow(database, clock), limits.rejectedJobRetentionMs),
 			'read-committed',
 		);
+		if (hasMore) this.#sweeper.wake();
 	}
 }

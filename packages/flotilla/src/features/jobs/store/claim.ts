@@ -6,7 +6,13 @@ import { jobLimits } from '../limits.ts';
 import type { Job } from '../model/job.ts';
 import { priorities } from '../model/job.ts';
 import { laneNameOf } from '../model/lane-overrides.ts';
-import { type Claim, type ClaimRequest, isLimited, type Position } from '../model/lanes.ts';
+import {
+	type Claim,
+	type ClaimRequest,
+	earlier,
+	isLimited,
+	type Position,
+} from '../model/lanes.ts';
 import { leaderOfJob, putBehind } from './key-order.ts';
 import { type Allowance, lockLane, useRate } from './lane-limits.ts';
 import { jobColumns, skipLocked, toJob } from './rows.ts';
@@ -42,12 +48,12 @@ export async function claimJobs(
 	}
 	const allowed = { ...request, count: allowance?.count ?? request.count };
 	const { rows, ...found } =
-		options.fair || options.concurrencyPerGroup !== undefined
-			? await readByTurns(session, allowed, worker, allowance?.started)
-			: await readInOrder(session, allowed, worker);
+		options.fair === false && options.concurrencyPerGroup === undefined
+			? await readInOrder(session, allowed, worker)
+			: await readFairly(session, allowed, worker, allowance?.started);
 	const free = startable(rows, options);
 	const heldUp = rows.filter(({ leader }) => leader !== null);
-	const left = rows.find((row) => !free.includes(row));
+	const left = rows.filter((row) => !free.includes(row)).map(positionOf);
 	if (free.length > 0) {
 		issue(
 			session,
@@ -62,7 +68,7 @@ export async function claimJobs(
 	return {
 		...found,
 		jobs: free.map(toJob),
-		rest: left === undefined ? found.rest : positionOf(left),
+		rest: left.reduce(earlier, found.rest),
 		waitMs: Math.max(rateMs, isStalled ? jobLimits.lockedDelayMs : 0),
 		memory: { ...found.memory, startedFromMs: allowance?.startedFromMs },
 	};
@@ -96,14 +102,8 @@ async function readInOrder(
 	request: ClaimRequest,
 	worker: Worker,
 ): Promise<Candidates> {
-	const { from, count } = request;
-	const rows = await readLine(
-		session,
-		request,
-		worker,
-		sql`(place, entry) >= (${from.place}, ${from.entry})`,
-	);
-	const last = rows[count - 1];
+	const rows = await readLine(session, request, worker, sql``);
+	const last = rows[request.count - 1];
 	return { rows, rest: last && positionOf(last) };
 }
 
@@ -111,51 +111,74 @@ function positionOf({ place, entry }: SqlRow): Position {
 	return { place: Number(place), entry: Number(entry) };
 }
 
-/** Gives each group its share of the jobs, beginning after the group that had the last turn. */
-async function readByTurns(
+/**
+ * Gives each group its share of the jobs, beginning after the group that had the last turn. The order of the line serves
+ * as well if the claim takes all its jobs, or if they are of one group.
+ */
+async function readFairly(
 	session: SqlSession,
 	request: ClaimRequest,
 	worker: Worker,
 	started: ReadonlyMap<string, number> = new Map(),
 ): Promise<Candidates> {
-	const { count, from, options } = request;
+	const { count, options } = request;
 	const roomOf = (group: string): number =>
 		(options.concurrencyPerGroup ?? Infinity) - (started.get(group) ?? 0);
+	const isPerGroup = options.concurrencyPerGroup !== undefined;
+	const head = await readInOrder(session, isPerGroup ? { ...request, count: 1 } : request, worker);
+	if (head.rest === undefined) return head;
 	const full = [...started.keys()].filter((group) => roomOf(group) <= 0);
 	const groups = await nextGroups(session, request, count + full.length);
+	if (!isPerGroup && groups.length === 1 && head.rows.every((row) => row.group_key === groups[0]))
+		return { ...head, memory: { group: groups[0] } };
 	const served = groups.filter((group) => roomOf(group) > 0).slice(0, count);
 	const reads = served.map((group, index) => {
 		const share = Math.floor(count / served.length) + (index < count % served.length ? 1 : 0);
 		const own = { ...request, count: Math.min(share, roomOf(group)) };
-		return readLine(session, own, worker, sql`group_key = ${group}`);
+		return readLine(session, own, worker, sql`and group_key = ${group}`);
 	});
 	const rows = (await Promise.all(reads)).flat();
-	const isSaturated = served.length === 0 && groups.length > 0;
-	const memory = { group: served.at(-1) ?? request.memory.group };
-	return { rows, rest: rows.length > 0 || isSaturated ? from : undefined, isSaturated, memory };
+	const taken = new Set(rows.map(({ id }) => id));
+	const passed = head.rows.find(({ id }) => !taken.has(id));
+	return {
+		rows,
+		rest: passed === undefined ? head.rest : positionOf(passed),
+		isSaturated: served.length === 0 && groups.length > 0,
+		memory: { group: served.at(-1) ?? request.memory.group },
+	};
 }
 
-/** The groups that have jobs in a line, in the order of their turns. Reads one row of each. */
+/** The groups that have jobs in a line, in the order of their turns: `count` of them, or all. Reads one row of each. */
 async function nextGroups(
 	session: SqlSession,
 	request: ClaimRequest,
 	count: number,
 ): Promise<readonly string[]> {
-	const read = async (start: Sql): Promise<readonly string[]> => {
-		const first = sql`select min(group_key) from flotilla_jobs where ${isIn(request)}`;
-		const { rows } = await session.query(sql`
-			with recursive found (name, number) as (
-				select (${first} and ${start}), 1
-				union all
-				select (${first} and group_key > name), number + 1 from found
-				where name is not null and number < ${count})
-			select name from found where name is not null order by number`);
-		return rows.map(({ name }) => String(name));
-	};
+	// The position must not lure a planner to the index of the line, where it would read all jobs for the minimum.
+	const { from } = request;
+	const first = sql`
+		select min(group_key) from flotilla_jobs where ${isInLine(request)} and place + 0 >= ${from.place}`;
+	const walk = (name: Sql, start: Sql, end: Sql): Sql => sql`${name} (name, number) as (
+		select (${first} ${start} ${end}), 1
+		union all
+		select (${first} and group_key > name ${end}), number + 1 from ${name}
+		where name is not null and number < ${count})`;
 	const { group } = request.memory;
-	const later = group === undefined ? [] : await read(sql`group_key > ${group}`);
-	if (later.length === count) return later;
-	return [...new Set([...later, ...(await read(sql`group_key >= ''`))])];
+	const [start, end] =
+		group === undefined
+			? [sql`and group_key >= ''`, sql`and group_key < ''`]
+			: [sql`and group_key > ${group}`, sql`and group_key < ${group}`];
+	// A walk would pass the dead rows of the last group, which has the most.
+	const last = sql`
+		select group_key from flotilla_jobs where ${isIn(request)} and group_key = ${group ?? ''}
+		order by place, entry limit 1`;
+	const { rows } = await session.query(sql`
+		with recursive ${walk(sql`later`, start, sql``)}, ${walk(sql`wrapped`, sql``, end)}
+		select 0 as part, number, name from later
+		union all select 1, number, name from wrapped
+		union all select 2, 0, (${last})
+		order by 1, 2`);
+	return [...new Set(rows.flatMap(({ name }) => (name === null ? [] : String(name))))];
 }
 
 async function readLine(
@@ -165,14 +188,20 @@ async function readLine(
 	condition: Sql,
 ): Promise<readonly SqlRow[]> {
 	const { rows } = await session.query(sql`
-		select ${jobColumns}, job_key, case when ordering_key is not null then ${leaderOfJob} end as leader
+		select ${jobColumns}, job_key, group_key, case when ordering_key is not null then ${leaderOfJob} end as leader
 		from flotilla_jobs as job
-		where ${isIn(request)} and ${condition} and ${isAlive}
+		where ${isIn(request)} ${condition} and ${isAlive}
 			and not exists (select 1 from flotilla_job_lanes where operation = ${laneNameOf(request.operation)} and is_paused = 1)
 		order by place, entry limit ${request.count} ${skipLocked(dialect)}`);
 	return rows;
 }
 
-function isIn({ operation, priority }: ClaimRequest): Sql {
+/** The position skips the dead rows of PostgreSQL. */
+function isIn(request: ClaimRequest): Sql {
+	const { place, entry } = request.from;
+	return sql`${isInLine(request)} and (place, entry) >= (${place}, ${entry})`;
+}
+
+function isInLine({ operation, priority }: ClaimRequest): Sql {
 	return sql`${isDue} and operation = ${operation} and priority = ${priorities.indexOf(priority)}`;
 }

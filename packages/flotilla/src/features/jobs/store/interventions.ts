@@ -6,8 +6,8 @@ import type { SqlSession } from '../../../host/database.ts';
 import type { JobAction, JobFilter } from '../admin/admin-contract.ts';
 import { jobKeyPrefix } from '../model/schedule.ts';
 import { deleteJobs } from './key-order.ts';
-import { isFailing, matches } from './listing.ts';
-import { cancel, hasFailed, isDelayed, isRejected, retry } from './states.ts';
+import { matches } from './listing.ts';
+import { cancel, hasFailed, isDelayed, isFailing, isRejected, retry } from './states.ts';
 
 /** Selects and changes jobs in bulk. */
 export const jobTable: BulkTable<JobAction, JobFilter> = {

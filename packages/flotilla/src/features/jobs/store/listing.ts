@@ -13,11 +13,9 @@ import { list, type Sql, sql } from '../../../database/statements/sql.ts';
 import type { SqlRow, SqlSession } from '../../../host/database.ts';
 import { commandOfRow } from '../../../service/stored-commands.ts';
 import type { JobDetails, JobFilter, JobSummary } from '../admin/admin-contract.ts';
-import { hasFailed, shownState } from './states.ts';
+import { isFailing, shownState } from './states.ts';
 
 const columns = sql`id, operation, version, state, ordering_key, due_ms, failed_attempts, error, sent_at_ms, started_ms, progress`;
-
-export const isFailing: Sql = sql`(failed_attempts > 0 or ${hasFailed})`;
 
 export function matches(filter: JobFilter, now: Sql): Sql {
 	return conditionOf(filter, {
@@ -25,7 +23,8 @@ export function matches(filter: JobFilter, now: Sql): Sql {
 		key: (key) =>
 			sql`ordering_key = ${key} or ${isOfAnyTenant(sql`ordering_key`, key)} or ${hasJobKey(key)}`,
 		command: isCommand,
-		state: (state) => sql`${shownState(now)} = ${state}`,
+		state: (state) =>
+			sql`${shownState(now)} = ${state} ${state === 'failed' || state === 'retrying' ? sql`and ${isFailing}` : sql``}`,
 		error: (text) => contains(sql`error`, text),
 		sinceMs: (ms) => sql`sent_at_ms >= ${ms}`,
 		untilMs: (ms) => sql`sent_at_ms < ${ms}`,

@@ -202,6 +202,21 @@ drop index concurrently if exists flotilla_jobs_rejected;
 `,
 };
 
+/** A start and the list of failed work need not read all jobs. */
+const startIndexes: Migration = {
+	name: 'flotilla-0085-job-start-indexes',
+	transaction: false,
+	sql: `
+create index concurrently if not exists flotilla_jobs_failing on flotilla_jobs (id)
+	where (failed_attempts > 0 or state in ('failed', 'rejected'));
+create index concurrently if not exists flotilla_jobs_by_retry_time on flotilla_jobs (due_ms)
+	where not (state = 'delayed' or state in ('failed', 'rejected')) and due_ms > 0 and (failed_attempts > 0 or ordering_key is not null);
+create index concurrently if not exists flotilla_jobs_by_form on flotilla_jobs (
+	(operation || ' ' || cast(version as text) || ' ' || cast(coalesce(since_version, 0) as text) || ' ' || cast(schema_version as text)), entry)
+	where worker is null and not (state in ('failed', 'rejected')) and substr(id, 1, 6) <> 'every/';
+`,
+};
+
 export const jobsMigrations: readonly Migration[] = [
 	table,
 	states,
@@ -214,6 +229,7 @@ export const jobsMigrations: readonly Migration[] = [
 	tenantKeys,
 	namedStates,
 	stateIndexes,
+	startIndexes,
 ];
 
 function jobsTable(entry: string): string {

@@ -2,7 +2,7 @@ import { serverNow } from '../../../database/clocks/shared-clock.ts';
 import { batched, rowSource } from '../../../database/rows/batched-rows.ts';
 import { issue } from '../../../database/session/issue.ts';
 import { setBased } from '../../../database/statements/set-based.ts';
-import { commaSeparated, type Sql, sql } from '../../../database/statements/sql.ts';
+import { commaSeparated, list, type Sql, sql } from '../../../database/statements/sql.ts';
 import type { BatchKind, SqlSession } from '../../../host/database.ts';
 import { longestRetryDelayMs, storablePolicy } from '../../../work/retry-policy.ts';
 import { jobLimits } from '../limits.ts';
@@ -10,7 +10,7 @@ import type { NewJob } from '../model/job.ts';
 import { priorities } from '../model/job.ts';
 import { firstState } from '../model/job-life.ts';
 import { jobKeyPrefix, keyOfRun } from '../model/schedule.ts';
-import { hasFailed, holdsSlot, isDelayed, isRejected, shownState } from './states.ts';
+import { holdsSlot, isRejected, mayBeEarlier, shownState } from './states.ts';
 
 /** Rows per insert statement, to save round trips. */
 const rowsAtOnce = 100;
@@ -148,8 +148,7 @@ export async function retryFailed(session: SqlSession, now: Sql): Promise<void> 
 	await session.query(
 		setBased(sql`
 		update flotilla_jobs set due_ms = ${now}
-		where not (${isDelayed} or ${hasFailed}) and due_ms > ${now}
-			and (failed_attempts > 0 or ordering_key is not null)
+		where ${mayBeEarlier} and due_ms > ${now}
 			and (failed_attempts = 0 or retry is null or due_ms > ${now} + ${longestRetryDelayMs})`),
 	);
 }
@@ -174,28 +173,47 @@ export interface JobCounts {
 /** `due_ms` is 0 for a job without a delay, and `at` may lie in the past. */
 const dueSince = sql`case when due_ms > sent_at_ms then due_ms else sent_at_ms end`;
 
-/** `waitedMs` is the longest time for which a job has been due without its first attempt. */
+/** Some jobs, counted. */
+export interface CountedJobs extends JobCounts {
+	/** The longest time for which one has been due without its first attempt. */
+	readonly waitedMs: number;
+	/** The entry after which more may follow. */
+	readonly rest?: number | undefined;
+}
+
+/** Counts the next `jobLimits.countBatchSize` jobs after an entry. */
 export async function countJobs(
 	session: SqlSession,
 	now: Sql,
-): Promise<JobCounts & { readonly waitedMs: number }> {
+	after: number,
+): Promise<CountedJobs> {
 	const { rows } = await session.query(sql`
-		select ${shownState(now)} as shown, count(*) as jobs,
+		select ${shownState(now)} as shown, count(*) as jobs, max(entry) as last,
 			${now} - min(case when not (${holdsSlot}) then ${dueSince} end) as waited_ms
-		from flotilla_jobs group by 1`);
+		from (
+			select entry, state, failed_attempts, due_ms, sent_at_ms, started_ms from flotilla_jobs
+			where entry > ${after} order by entry limit ${jobLimits.countBatchSize}) as next
+		group by 1`);
 	const counts = Object.fromEntries(rows.map(({ shown, jobs }) => [shown, Number(jobs)]));
 	const waitedMs = Number(rows.find(({ shown }) => shown === 'due')?.waited_ms ?? 0);
-	return { due: 0, delayed: 0, retrying: 0, failed: 0, ...counts, waitedMs };
+	const isFull = rows.reduce((sum, { jobs }) => sum + Number(jobs), 0) === jobLimits.countBatchSize;
+	const rest = isFull ? Math.max(...rows.map(({ last }) => Number(last))) : undefined;
+	return { due: 0, delayed: 0, retrying: 0, failed: 0, ...counts, waitedMs, rest };
 }
 
-/** Deletes some of the jobs that ended with a declared error long ago. */
+/** Deletes some of the jobs that ended with a declared error long ago. Returns whether there may be more. */
 export async function deleteRejected(
 	session: SqlSession,
 	now: Sql,
 	retentionMs: number,
-): Promise<void> {
+): Promise<boolean> {
+	const { rows } = await session.query(sql`
+		select entry from flotilla_jobs where ${isRejected} and due_ms < ${now} - ${retentionMs}
+		order by due_ms limit ${jobLimits.sweepBatchSize}`);
+	if (rows.length === 0) return false;
+	// An operator may have retried one. With a subquery, or a plain comparison, PostgreSQL may read all rejected jobs.
 	await session.query(sql`
-		delete from flotilla_jobs where entry in (
-			select entry from flotilla_jobs where ${isRejected} and due_ms < ${now} - ${retentionMs}
-			limit ${jobLimits.readBatchSize})`);
+		delete from flotilla_jobs
+		where entry in (${list(rows.map(({ entry }) => Number(entry)))}) and coalesce(state, '') = 'rejected'`);
+	return rows.length === jobLimits.sweepBatchSize;
 }

@@ -55,6 +55,13 @@ create index flotilla_jobs_due on flotilla_jobs (operation, priority, place, ent
 create index flotilla_jobs_due_by_group on flotilla_jobs (operation, priority, group_key, place, entry) where state = 'due';
 create index flotilla_jobs_by_check_time on flotilla_jobs (check_ms) where state = 'awaiting';
 create index flotilla_jobs_by_rejection_time on flotilla_jobs (due_ms) where state = 'rejected';
+create index flotilla_jobs_failing on flotilla_jobs (id)
+	where (failed_attempts > 0 or state in ('failed', 'rejected'));
+create index flotilla_jobs_by_retry_time on flotilla_jobs (due_ms)
+	where not (state = 'delayed' or state in ('failed', 'rejected')) and due_ms > 0 and (failed_attempts > 0 or ordering_key is not null);
+create index flotilla_jobs_by_form on flotilla_jobs (
+	(operation || ' ' || cast(version as text) || ' ' || cast(coalesce(since_version, 0) as text) || ' ' || cast(schema_version as text)), entry)
+	where worker is null and not (state in ('failed', 'rejected')) and substr(id, 1, 6) <> 'every/';
 
 create table flotilla_job_lanes (
 	operation text primary key,

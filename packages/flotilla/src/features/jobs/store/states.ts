@@ -55,6 +55,16 @@ export const isDelayed: Sql = inStates((state) => state === 'delayed');
 /** Whether only an operator can give a job another attempt. */
 export const hasFailed: Sql = inStates((state) => state === 'failed' || state === 'rejected');
 
+// Each of these three has a partial index too.
+
+export const isFailing: Sql = sql`(failed_attempts > 0 or ${hasFailed})`;
+
+/** Whether a start may bring the time of a job forward. */
+export const mayBeEarlier: Sql = sql`not (${isDelayed} or ${hasFailed}) and due_ms > 0 and (failed_attempts > 0 or ordering_key is not null)`;
+
+/** Whether a job will be claimed without an operator, and is no declared schedule. */
+export const isQueued: Sql = sql`worker is null and not (${hasFailed}) and substr(id, 1, 6) <> 'every/'`;
+
 export const holdsKey: Sql = inStates((state) => holds(state, 'key'));
 export const holdsOnlyKey: Sql = inStates((state) => holds(state, 'key') && !holds(state, 'slot'));
 

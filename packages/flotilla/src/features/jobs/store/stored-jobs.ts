@@ -1,9 +1,13 @@
 import { upcastInput } from '../../../call/sent-input.ts';
-import { sql } from '../../../database/statements/sql.ts';
+import { distinctValues } from '../../../database/statements/distinct-values.ts';
+import { list, sql } from '../../../database/statements/sql.ts';
 import type { SqlSession } from '../../../host/database.ts';
 import type { StoredCommands } from '../../../service/stored-commands.ts';
 import { commandOfRow } from '../../../service/stored-commands.ts';
-import { hasFailed } from './states.ts';
+import { isQueued } from './states.ts';
+
+/** Equal for the jobs that one version of the code has enqueued for one command. An index has this text. */
+const form = sql`(operation || ' ' || cast(version as text) || ' ' || cast(coalesce(since_version, 0) as text) || ' ' || cast(schema_version as text))`;
 
 /**
  * Finds a job that could only fail: this version of its sender no longer needs its command, or the command
@@ -18,14 +22,20 @@ export async function findUnreadable(
 	commands: StoredCommands,
 ): Promise<string | undefined> {
 	// Failed jobs wait for an operator, who needs a running process to discard them.
+	const queued = sql`from flotilla_jobs where ${isQueued}`;
+	// For a plain `min(entry)`, PostgreSQL may search the primary key.
+	const oldest = sql`select entry ${queued} and ${form} >= found order by ${form}, entry limit 1`;
+	const newest = sql`select entry ${queued} and ${form} <= found order by ${form} desc, entry desc limit 1`;
+	const ends = await session.query(sql`
+		with recursive ${distinctValues(sql`forms`, form, queued)}
+		select (${oldest}) as oldest, (${newest}) as newest from forms where found is not null
+		union all select min(entry), max(entry) from flotilla_jobs
+		where worker is not null and substr(id, 1, 6) <> 'every/' group by ${form}`);
+	const entries = ends.rows.flatMap((row) => [Number(row.oldest), Number(row.newest)]);
+	if (entries.length === 0) return undefined;
 	const { rows } = await session.query(sql`
-		select id, job.operation, input, schema_version, version, since_version
-		from (
-			select operation, min(entry) as oldest, max(entry) as newest from flotilla_jobs
-			where not (${hasFailed}) and id not like 'every/%'
-			group by operation, version, since_version, schema_version
-		) as ends join flotilla_jobs as job on job.entry in (oldest, newest)
-		order by entry`);
+		select id, operation, input, schema_version, version, since_version from flotilla_jobs
+		where entry in (${list(entries)}) order by entry`);
 	for (const row of rows) {
 		const { id, operation, input, version, since_version: since } = row;
 		const schemaVersion = Number(row.schema_version);

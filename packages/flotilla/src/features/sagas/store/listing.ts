@@ -26,13 +26,23 @@ import type {
 import type { Rejection } from '../model/saga.ts';
 import { allows } from './interventions.ts';
 import { toEntry, toSaga, withJournals } from './rows.ts';
-import { isFailing, isOpen, isUnfinished, isUnfinishedById, shownState } from './states.ts';
+import { isFailing, isOpen, isUnfinishedById, shownState } from './states.ts';
+
+/** Conditions that follow from a shown state, and let an index skip the sagas that have ended. */
+const indexedConditions: Readonly<Record<string, Sql>> = {
+	failed: isFailing,
+	retrying: isFailing,
+	running: sql`state = 'running'`,
+	waiting: sql`state in ('running', 'waiting')`,
+	compensating: sql`state = 'compensating'`,
+	expected: sql`state = 'expected'`,
+};
 
 const conditions: Conditions<SagaFilter> = {
 	id: (id) => sql`id = ${id}`,
 	idPrefix: (prefix) => startsWith(sql`id`, prefix),
 	command: isCommand,
-	state: (state) => sql`${shownState} = ${state}`,
+	state: (state) => sql`${shownState} = ${state} and ${indexedConditions[state] ?? sql`1 = 1`}`,
 	error: (text) => sql`${contains(sql`error`, text)}
 		or ${startsWith(sql`outcome`, `{"code":${JSON.stringify(text)}`)}`,
 	sinceMs: (ms) => sql`began_at_ms >= ${ms}`,
@@ -51,15 +61,16 @@ export function selectAllowing(action: SagaAction, filter: SagaFilter): Sql {
 const columns = sql`id, operation, version, state, ${shownState} as shown, outcome, failed_attempts, error,
 	worker, wake_at_ms, began_at_ms, changed_at_ms, context`;
 
-/** Each page reads the table. An index by time would spare operators that, at the cost of every saga. */
 export function listSagas(
 	session: SqlSession,
 	filter: SagaFilter,
 	page: Pager,
 ): Promise<Listing<SagaSummary>> {
+	// SQLite does not search an index of an expression for the pair of a cursor.
+	const [newest] = page.after ?? [];
 	const from = sql`
 		select ${columns}, -began_at_ms as newest from flotilla_sagas
-		where ${conditionOf(filter, conditions)}`;
+		where ${conditionOf(filter, conditions)} ${typeof newest === 'number' ? sql`and -began_at_ms >= ${newest}` : sql``}`;
 	return page.select(session, { from, orderBy: ['newest', 'id'] }, described);
 }
 
@@ -89,7 +100,7 @@ export function listFailed(
 	const hasFailed = whether(sql`${shownState} = 'failed'`);
 	const from = sql`
 		select ${columns} from flotilla_sagas
-		where ${isFailing} and ${ids === undefined ? isUnfinished : sql`id in (${list(ids)})`}
+		where ${isFailing} and ${ids === undefined ? isUnfinishedById : sql`id in (${list(ids)})`}
 			${state === undefined ? sql`` : sql`and ${hasFailed(state === 'failed')}`}`;
 	return page.select(session, { from, orderBy: ['id'] }, (row) => ({
 		kind: 'saga',

@@ -194,6 +194,22 @@ where state in ('refused', 'undone');`,
 	),
 };
 
+/** A start and the lists of operators need not read all sagas. No step of a running saga changes these indexes. */
+const listIndexes: Migration = {
+	name: 'flotilla-0086-saga-list-indexes',
+	transaction: false,
+	sql: `
+create index concurrently if not exists flotilla_sagas_by_start on flotilla_sagas ((-began_at_ms), id);
+create index concurrently if not exists flotilla_sagas_failing on flotilla_sagas (id)
+	where (state = 'failed' or state <> 'ended' and failed_attempts > 0);
+create index concurrently if not exists flotilla_sagas_failing_by_start on flotilla_sagas ((-began_at_ms), id)
+	where (state = 'failed' or state <> 'ended' and failed_attempts > 0);
+create index concurrently if not exists flotilla_sagas_by_form on flotilla_sagas (
+	(operation || ' ' || cast(version as text) || ' ' || cast(schema_version as text) || ' ' || coalesce(cast(shape as text), '')), id)
+	where worker = '' and state not in ('ended', 'expected');
+`,
+};
+
 export const sagasMigrations: readonly Migration[] = [
 	table,
 	signals,
@@ -204,4 +220,5 @@ export const sagasMigrations: readonly Migration[] = [
 	tenantIds,
 	tenantsIndex,
 	namedStates,
+	listIndexes,
 ];

@@ -1,3 +1,4 @@
+import { distinctValues } from '../../../database/statements/distinct-values.ts';
 import { list, type Sql, sql } from '../../../database/statements/sql.ts';
 import type { SqlSession } from '../../../host/database.ts';
 import { incompatibleText } from '../model/incompatibility.ts';
@@ -5,18 +6,26 @@ import type { StoredSaga } from '../model/stored-saga.ts';
 import { toSaga, withJournals } from './rows.ts';
 import { isUnfinished, isUnfinishedById } from './states.ts';
 
+/** Equal for sagas through whose journals the code takes the same path. An index has this text, and the condition of `resting`. */
+const form = sql`(operation || ' ' || cast(version as text) || ' ' || cast(schema_version as text) || ' ' || coalesce(cast(shape as text), ''))`;
+const resting = sql`from flotilla_sagas where worker = '' and ${isUnfinishedById}`;
+
 /** Chooses at most `count` sagas. If there are more, it takes one for each shape of a journal first. */
 export async function sample(session: SqlSession, count: number): Promise<readonly string[]> {
-	const isCandidate = sql`${isUnfinished} and error not like ${`%${incompatibleText}%`}`;
+	const isCandidate = sql`error not like ${`%${incompatibleText}%`}`;
 	const idsOf = async (query: Sql): Promise<string[]> =>
 		(await session.query(query)).rows.map(({ id }) => String(id));
 	const some = await idsOf(
-		sql`select id from flotilla_sagas where ${isCandidate} limit ${count + 1}`,
+		sql`select id from flotilla_sagas where ${isUnfinished} and ${isCandidate} limit ${count + 1}`,
 	);
 	if (some.length <= count) return some;
 	const kinds = await idsOf(sql`
-		select min(id) as id from flotilla_sagas where ${isCandidate}
-		group by operation, version, schema_version, shape limit ${count}`);
+		with recursive ${distinctValues(sql`forms`, form, resting)}
+		select id from (
+			select (select id ${resting} and ${form} = found and ${isCandidate} order by id limit 1) as id from forms
+			union all select min(id) from flotilla_sagas
+			where state in ('running', 'compensating') and worker <> '' and ${isCandidate} group by ${form}
+		) as kinds where id is not null limit ${count}`);
 	return [...new Set([...kinds, ...some])].slice(0, count);
 }
 

@@ -38,6 +38,14 @@ create table flotilla_sagas (
 create index flotilla_sagas_by_time on flotilla_sagas (state, wake_at_ms);
 create index flotilla_sagas_of_tenants on flotilla_sagas (id)
 	where replace(id, '@tenant=', '') <> id and substr(id, length(id) - 7) <> '@tenant=';
+create index flotilla_sagas_by_start on flotilla_sagas ((-began_at_ms), id);
+create index flotilla_sagas_failing on flotilla_sagas (id)
+	where (state = 'failed' or state <> 'ended' and failed_attempts > 0);
+create index flotilla_sagas_failing_by_start on flotilla_sagas ((-began_at_ms), id)
+	where (state = 'failed' or state <> 'ended' and failed_attempts > 0);
+create index flotilla_sagas_by_form on flotilla_sagas (
+	(operation || ' ' || cast(version as text) || ' ' || cast(schema_version as text) || ' ' || coalesce(cast(shape as text), '')), id)
+	where worker = '' and state not in ('ended', 'expected');
 
 create table flotilla_saga_steps (
 	saga text not null,

@@ -19,10 +19,10 @@ export const shownState: Sql = sql`case
 /** As `isUnfinished`, for a statement that reads by id. SQLite would prefer the index of states to the primary key. */
 export const isUnfinishedById: Sql = sql`state not in ('ended', 'expected')`;
 
-export const isOpen: Sql = sql`(state <> 'ended')`;
+export const isOpen: Sql = sql`(state in ('running', 'waiting', 'compensating', 'failed', 'expected'))`;
 
-/** Whether the last attempt of an open saga has failed. */
+/** Whether the last attempt of an open saga has failed. Partial indexes have this condition. */
 export const isFailing: Sql = sql`(state = 'failed' or state <> 'ended' and failed_attempts > 0)`;
 
-/** Whether a saga has started and not ended. Unlike `isOpen`, it lets the index of states skip the ended ones. */
+/** Whether a saga has started and not ended. The list lets the index of states skip the ended ones. */
 export const isUnfinished: Sql = sql`state in ('running', 'waiting', 'compensating', 'failed')`;

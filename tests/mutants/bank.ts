@@ -303,7 +303,7 @@ export const bank: readonly Mutant[] = [
 		story:
 			'The code waits for what has just happened, so it learns that before the rest of the journal.',
 		file: 'packages/flotilla/src/features/sagas/model/replay.ts',
-		changes: [['next.number < entry.number', 'next.number > entry.number']],
+		changes: [['left.number - right.number', 'right.number - left.number']],
 		simulations: [guidedTrips],
 	},
 	{

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { DatabaseSync } from 'node:sqlite';
 import { test } from 'node:test';
+import { withoutConcurrently } from '../../../database/statements/portable-sql.ts';
 import { sagasMigrations } from './migrations.ts';
 import { shownState } from './states.ts';
 
@@ -23,7 +24,7 @@ test('a migration gives stored sagas and steps the names that operators see, and
 		({ name }) => !name.includes('of-tenants'),
 	)) {
 		if (name.endsWith('saga-state-names')) database.exec(stored);
-		database.exec(typeof text === 'string' ? text : text.sqlite);
+		database.exec(withoutConcurrently(typeof text === 'string' ? text : text.sqlite));
 	}
 	const shown = `select *, ${shownState.strings.join('?')} as shown from flotilla_sagas`;
 	const sagas = database.prepare(shown).all(...(shownState.values as string[]));

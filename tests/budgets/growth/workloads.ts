@@ -86,10 +86,13 @@ const sagas = (size: number): string[] => [
 const analyze =
 	'analyze flotilla_log, flotilla_parked, flotilla_jobs, flotilla_sagas, flotilla_once';
 
-const seed =
-	(statements: (size: number) => string[]): Workload['prepare'] & {} =>
-	(metered, size) =>
-		metered.run(...statements(size), ...(metered.database.dialect === 'postgres' ? [analyze] : []));
+/** On PostgreSQL it leaves no dead rows of earlier workloads, and gives the planner statistics. */
+function seed(statements: (size: number) => string[]): NonNullable<Workload['prepare']> {
+	return ({ database, run }, size) => {
+		if (database.dialect === 'sqlite') return run(...statements(size));
+		return run(...statements(size).map((one) => one.replace(/^delete from/, 'truncate')), analyze);
+	};
+}
 
 const query =
 	(work: (session: SqlSession, size: number) => Promise<unknown>): Workload['run'] =>

@@ -45,6 +45,7 @@ const spared = 'callers spare an instance that fails';
 const foundAgain = 'a caller finds the only instance again';
 const embeddedWallets = 'money in two embedded databases agrees';
 const units = 'a change of unit is converted once';
+const overtaking = 'no reader skips an event that was overtaken';
 const crowd = 'a crowd changes one row in two databases';
 
 /** The bugs that the simulator must find. */
@@ -161,16 +162,18 @@ export const bank: readonly Mutant[] = [
 		simulations: [transfers],
 	},
 	{
-		name: 'position given at the insert',
-		story: 'An event gets its position when it is written, although another one may commit first.',
-		file: 'packages/flotilla/src/features/events/store/append.ts',
-		changes: [
-			[
-				'return [\n			numbering.sqlite,',
-				'return [newEvents.write(rows, dialect), sql`update flotilla_log set position = entry where position is null`];\n		void [',
-			],
-		],
-		simulations: [choreography],
+		name: 'reader without a horizon',
+		story: 'A reader goes up to the newest position, although a lower one may commit later.',
+		file: 'packages/flotilla/src/features/events/store/unread-events.ts',
+		changes: [['horizonAfter(after)', 'newestPosition']],
+		simulations: [overtaking],
+	},
+	{
+		name: 'gap that is never settled',
+		story: 'Readers wait at a gap for a commit that has failed.',
+		file: 'packages/flotilla/src/features/events/runner/log-dispatcher.ts',
+		changes: [['this.#settling.wake();', '']],
+		simulations: [overtaking],
 	},
 	{
 		name: 'snapshot without its hash',

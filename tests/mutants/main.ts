@@ -34,6 +34,7 @@ const files = [
 	'../simulation/platform/stalls/outages.sim.ts',
 	'../simulation/platform/bank/outcomes.sim.ts',
 	'../simulation/platform/policies/policies.sim.ts',
+	'../simulation/platform/overtaking/overtaking.sim.ts',
 	'../simulation/platform/parcels/parcels.sim.ts',
 	'../simulation/platform/prices/prices.sim.ts',
 	'../simulation/platform/printing/printing.sim.ts',

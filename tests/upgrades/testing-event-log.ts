@@ -10,7 +10,7 @@ import { type Sql, sql } from '../../packages/flotilla/src/database/statements/s
 import { keyHash } from '../../packages/flotilla/src/features/events/model/share.ts';
 import { alignCursor } from '../../packages/flotilla/src/features/events/store/backfill.ts';
 import { completingMigrations } from '../../packages/flotilla/src/features/events/store/completing-migrations.ts';
-import { deletedUntil } from '../../packages/flotilla/src/features/events/store/log-deletion.ts';
+import { deletedUntil } from '../../packages/flotilla/src/features/events/store/log.ts';
 import { messagingMigrations } from '../../packages/flotilla/src/features/events/store/migrations.ts';
 import { listParked } from '../../packages/flotilla/src/features/events/store/parked.ts';
 import {

@@ -40,7 +40,7 @@ test('an order of the benchmark stays within its events, its round trips to data
 		({ kind, text }) => kind === 'message' && /^\S+ → db-/.test(text),
 	);
 	const { length: reads } = report.entries.filter(
-		({ kind, text }) => kind === 'sql' && text.startsWith('select newest.position'),
+		({ kind, text }) => kind === 'sql' && text.startsWith('with bounds as materialized'),
 	);
 	const counts = `${report.events / placed} events, ${roundTrips / placed} round trips, ${reads / placed} reads of logs`;
 	t.diagnostic(counts);
@@ -113,7 +113,7 @@ test('an event makes one of three instances read the log, and the cursors follow
 	assert.deepEqual(failures, []);
 	const { length: reads } = entries.filter(
 		({ atMs, kind, text }) =>
-			atMs >= fromMs && kind === 'sql' && text.startsWith('select newest.position'),
+			atMs >= fromMs && kind === 'sql' && text.startsWith('with bounds as materialized'),
 	);
 	t.diagnostic(`${reads} reads`);
 	// Each instance also reads every ten seconds, to check its claim.

@@ -164,7 +164,7 @@ test('numbering a burst takes linear work, whatever the log had when the server 
 		if (known > 0) await log`analyze flotilla_log`;
 		// The server keeps a generic plan after five runs.
 		await insert(6, true);
-		for (let run = 0; run < 6; run++) await log`select flotilla_lock_log()`;
+		for (let run = 0; run < 6; run++) await log`select flotilla_take_positions(0, false)`;
 		await insert(settled - known, false);
 		await insert(burst, true);
 		const rowsRead = await log.begin(async (t) => {
@@ -174,7 +174,7 @@ test('numbering a burst takes linear work, whatever the log had when the server 
 				return Number(row?.n);
 			};
 			const before = await count();
-			await t`select flotilla_lock_log()`;
+			await t`select flotilla_take_positions(0, false)`;
 			return (await count()) - before;
 		});
 		// Each pending event is found once, and updated by its key.
@@ -210,12 +210,12 @@ test('an earlier version rejects the start while it runs, and cannot write event
 	await using opened = new AsyncDisposableStack();
 	const { prefix, log } = await openStopped(opened);
 	await log.unsafe(`
-		delete from flotilla_migrations where name in ('flotilla-0030-positions-at-commit', 'flotilla-0031-pending-events');
+		delete from flotilla_migrations where name in ('flotilla-0030-positions-at-commit', 'flotilla-0031-pending-events', 'flotilla-0080-horizon');
 		alter table flotilla_log drop is_pending, drop key_hash;
 		alter table flotilla_parked drop key_hash;
-		drop table flotilla_shares, flotilla_turn;
+		drop table flotilla_shares, flotilla_turn, flotilla_log_settled;
 		drop sequence flotilla_log_positions;
-		drop function flotilla_lock_log;
+		drop function flotilla_lock_log, flotilla_take_positions, flotilla_settle_log;
 		insert into flotilla_leases values ('delivery', 'old', 1)`);
 	const emit = (id: string) => log`
 		insert into flotilla_log (position, id, event, ordering_key, data, context, emitted_at_ms)

@@ -317,8 +317,10 @@ export interface BatchKind<Row = unknown> {
 	/**
 	 * Replaces `write` directly before the COMMIT, after all other kinds, even if no rows are left. Such a kind is always
 	 * batched. A prepared transaction uses `write`.
+	 *
+	 * @param isSplit Whether the transaction has more rows than one call gets.
 	 */
-	insertLast?(rows: readonly Row[], dialect: Dialect): readonly SqlStatement[];
+	insertLast?(rows: readonly Row[], dialect: Dialect, isSplit: boolean): readonly SqlStatement[];
 	/** Gets the result of each statement of `insertLast`. */
 	inserted?(rows: readonly Row[], result: SqlResult): void;
 }

@@ -45,6 +45,8 @@ export interface TransactionRun extends SavepointParticipant {
 	 *   results may have changed. It may even have been aborted by another process, so only wake those who read the database.
 	 */
 	committed?(wasPrepared: boolean): void;
+	/** Called, perhaps twice, if the run has written its data and has not committed, or may not have. */
+	failed?(): void;
 }
 
 /** @throws {FlotillaError} `FLOTILLA_SERVICE_INVALID`: a part adds a member that `t` or another part has. */

@@ -116,6 +116,7 @@ export class UnitOfWork {
 			let parts: readonly TransactionRun[] = [];
 			const run = async (session: SqlSession): Promise<Outcome<T>> => {
 				endWait?.();
+				if (parts.length > 0) this.#failed(parts);
 				rejectCancelled(context);
 				const ran = await this.#body.run(session, context, once, work, enter?.(session));
 				// Do not prepare for a coordinator that has cancelled: the rows would stay locked until the abort.
@@ -139,6 +140,7 @@ export class UnitOfWork {
 				return outcome;
 			} catch (error) {
 				endWait?.();
+				this.#failed(parts);
 				const recorded = once && mayBeRecorded(error) && (await this.find(once.key));
 				if (!recorded) throw error;
 				host.onState?.('command.raced');
@@ -147,6 +149,12 @@ export class UnitOfWork {
 		};
 		const { fence } = this;
 		return this.#writes.run(context, fence ? () => fence.transaction(context, transact) : transact);
+	}
+
+	#failed(parts: readonly TransactionRun[]): void {
+		this.#parts.host.clock.detach(() => {
+			for (const part of parts) part.failed?.();
+		});
 	}
 
 	/** Runs `work` on a snapshot. */

@@ -50,6 +50,9 @@ export async function loadService(writer: TableWriter, load: Load): Promise<void
 		targets,
 	);
 	if (writer.dialect === 'sqlite') await numberPendingEvents(writer, targets);
+	// A copy has no writers, so the gaps of its log are final. On SQLite nothing would settle them.
+	if (targets.some(({ name }) => name === 'flotilla_log_settled'))
+		await writer.run('delete from flotilla_log_settled');
 	await adoptIdentity(writer, head);
 }
 

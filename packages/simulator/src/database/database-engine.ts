@@ -50,6 +50,8 @@ export interface EngineSurroundings {
 export interface EngineTransaction {
 	/** Whether it has taken a lock whose effect no comparison of results would show, so that all others must wait. */
 	readonly holdsLock: boolean;
+	/** Whether it has taken positions in the log, and others may commit higher ones before it. */
+	readonly hasPositions?: boolean;
 	/** Whether it has set a savepoint, from which it can continue after a failure. */
 	readonly hasSavepoint: boolean;
 	/** Shows the state that the transaction sees. Returns `false` if no order of the commits explains its results. */

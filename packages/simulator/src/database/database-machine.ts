@@ -63,6 +63,9 @@ const COMMIT_UNKNOWN = 0.01;
 const SERIALIZATION_FAILURE = 0.02;
 const SLOW_STATEMENT = 0.01;
 const SLOW_MS_MAX = 3_000;
+/** A COMMIT with events is slow more often, so that higher positions overtake it. */
+const SLOW_COMMIT = 0.1;
+const SLOW_COMMIT_MS_MAX = 100;
 /** The depth of the savepoint around one function of a group. */
 const MEMBER = -1;
 const done: DatabaseReply = { type: 'done' };
@@ -512,15 +515,19 @@ export class DatabaseMachine {
 		}
 		if (session.uncontestedAtMs === this.#options.kernel.nowMs)
 			this.#confirm(session, this.#tryCommit(session, open, preparedAs), this.#took(COMMIT_MS));
-		else this.#commitAfterSync(session, preparedAs);
+		else this.#commitAfterSync(session, preparedAs, this.#syncMs(open, number));
 	};
 
-	#commitAfterSync(session: Session, preparedAs: string | undefined): void {
+	#syncMs({ hasPositions }: EngineTransaction, number: number): number {
+		const isSlow =
+			hasPositions && this.#strikes('database.slow-statement', number, SLOW_COMMIT, this.#atCommit);
+		return isSlow ? SLOW_COMMIT_MS_MAX * this.#draw(slowSalt, number) : this.#took(COMMIT_MS);
+	}
+
+	#commitAfterSync(session: Session, preparedAs: string | undefined, syncMs: number): void {
 		const perform: Perform<undefined> = (_, open) =>
 			this.#confirm(session, this.#tryCommit(session, open, preparedAs), 0);
-		session.busy = this.#after(this.#took(COMMIT_MS), () =>
-			this.#continue(session, perform, undefined),
-		);
+		session.busy = this.#after(syncMs, () => this.#continue(session, perform, undefined));
 	}
 
 	/** Sends the reply to a COMMIT. */

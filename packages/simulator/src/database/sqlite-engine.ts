@@ -16,6 +16,7 @@ import {
 	lockedOut,
 } from './database-engine.ts';
 import { FirstMigrations } from './first-migrations.ts';
+import { LogPositions, type Writer } from './log-positions.ts';
 import { onlyReads } from './logged-connection.ts';
 import { withOpaqueParameters } from './opaque-parameters.ts';
 import { RowIds, type TakenIds } from './row-ids.ts';
@@ -38,6 +39,7 @@ export class SqliteEngine implements DatabaseEngine {
 	/** The number of committed transactions with writes. */
 	#commits: number;
 	readonly #takenIds = new Map<string, number>();
+	readonly #positions = new LogPositions();
 	#open: OpenSqlite;
 
 	/** @param image Its initial content, which counts as the first commit. */
@@ -58,6 +60,7 @@ export class SqliteEngine implements DatabaseEngine {
 		enter: (transaction) => this.#enter(transaction),
 		leave: (transaction) => {
 			if (this.#resident === transaction) this.#leave();
+			this.#positions.forget(transaction);
 		},
 		execute: (transaction, statement) => this.#execute(transaction, statement),
 		savepoint: (sql) => {
@@ -97,6 +100,7 @@ export class SqliteEngine implements DatabaseEngine {
 
 	crash(): void {
 		this.#leave();
+		this.#positions.reset();
 		this.#sqlite.losePower(this.#surroundings.random);
 	}
 
@@ -171,6 +175,7 @@ export class SqliteEngine implements DatabaseEngine {
 
 	/** A read needs no transaction in SQLite: it only must not see the writes of another. */
 	#enter(transaction: Transaction): boolean {
+		if (transaction.hasLost) return false;
 		if (this.#resident === transaction) return true;
 		const { access } = transaction;
 		if (this.#resident !== undefined && (access !== 'read' || hasWritten(this.#resident))) {
@@ -245,12 +250,14 @@ export class SqliteEngine implements DatabaseEngine {
 		});
 	}
 
-	#execute({ access, steps }: Transaction, statement: SqlStatement): Executed {
+	#execute(transaction: Transaction, given: SqlStatement): Executed {
+		const { access, steps } = transaction;
 		if (this.#firstMigrations !== undefined) {
-			if (onlyReads(statement.strings.join('?'))) this.#firstMigrations.catchUp();
+			if (onlyReads(given.strings.join('?'))) this.#firstMigrations.catchUp();
 			else this.#continueFromTemplate(this.#firstMigrations);
 		}
-		const { rowIds, statementsOf } = this.#open;
+		const { rowIds, statementsOf, connection } = this.#open;
+		const statement = this.#positions.resolve(given, transaction, connection);
 		const start = access === 'write' ? rowIds.prepare(statement) : undefined;
 		const result = statementsOf[access].execute(statement);
 		const ids = start && rowIds.taken(start);
@@ -269,6 +276,7 @@ export class SqliteEngine implements DatabaseEngine {
 		}
 		this.#open.commit();
 		if (isChange) this.#commits++;
+		this.#positions.committed(transaction);
 	}
 
 	/**
@@ -314,7 +322,7 @@ interface Operations {
 	convert(error: unknown): unknown;
 }
 
-class Transaction implements EngineTransaction {
+class Transaction implements EngineTransaction, Writer {
 	readonly access: Access;
 	/** Its statements so far. */
 	readonly steps: Step[] = [];
@@ -323,12 +331,20 @@ class Transaction implements EngineTransaction {
 	readonly holdsLock = false;
 	hasSavepoint = false;
 	hasForeignKeys = true;
+	hasPositions = false;
+	hasLost = false;
 	readonly #engine: Operations;
 
 	constructor(engine: Operations, access: Access, seenCommits: number) {
 		this.#engine = engine;
 		this.access = access;
 		this.seenCommits = seenCommits;
+	}
+
+	get writes(): readonly SqlStatement[] {
+		return this.steps.flatMap((step) =>
+			'changes' in step && step.changes > 0 ? step.statement : [],
+		);
 	}
 
 	enter(): boolean {

@@ -128,7 +128,7 @@ export class DeferredRows {
 		const writes: BatchWrite[] = [];
 		for (const rows of batches.length === 0 ? [[]] : batches) {
 			const onResult = (result: SqlResult): void => kind.inserted?.(rows, result);
-			for (const statement of kind.insertLast?.(rows, this.#dialect) ?? [])
+			for (const statement of kind.insertLast?.(rows, this.#dialect, batches.length > 1) ?? [])
 				writes.push({ statement, onResult });
 		}
 		return writes;

@@ -5,7 +5,8 @@ import type { Cryptography } from '../../host/cryptography.ts';
 import type { Database, SqlSession } from '../../host/database.ts';
 import type { FeatureParts } from '../../service/feature.ts';
 import { eventLimits } from '../events/limits.ts';
-import { hasPending } from '../events/store/append.ts';
+import { somePending } from '../events/store/append.ts';
+import { horizon, someHeldBack } from '../events/store/horizon.ts';
 import { type ChainHead, extended, toChainHead } from './hash-chain.ts';
 import { aggregateLimits } from './limits.ts';
 
@@ -18,8 +19,8 @@ export class Sealer {
 
 	constructor(database: Database, { host, telemetry }: Pick<FeatureParts, 'host' | 'telemetry'>) {
 		const seal = async (session: SqlSession): Promise<boolean> => {
-			const [isPending, last] = await Promise.all([hasPending(session), lastSeal(session)]);
-			if (isPending) this.wake();
+			const [isWaiting, last] = await Promise.all([someWaiting(session), lastSeal(session)]);
+			if (isWaiting) this.wake();
 			return sealNext(session, host.crypto, last);
 		};
 		this.#task = new BackgroundTask({
@@ -49,6 +50,14 @@ export class Sealer {
 	}
 }
 
+/** Whether committed events cannot be sealed yet. */
+async function someWaiting(session: SqlSession): Promise<boolean> {
+	const { rows } = await session.query(
+		sql`select 1 as found where ${somePending} or ${someHeldBack}`,
+	);
+	return rows.length > 0;
+}
+
 async function lastSeal(session: SqlSession): Promise<ChainHead> {
 	const { rows } = await session.query(
 		sql`select position, hash from flotilla_seals order by position desc limit 1`,
@@ -64,7 +73,8 @@ async function sealNext(
 ): Promise<boolean> {
 	let chain = last;
 	const { rows } = await session.query(sql`
-		select position, hash from flotilla_log where position > ${chain.position} and hash is not null
+		select position, hash from flotilla_log
+		where position > ${chain.position} and position <= ${horizon} and hash is not null
 		order by position limit ${eventLimits.readBatchSize}`);
 	if (rows.length === 0) return false;
 	for (const row of rows) chain = extended(crypto, chain, toChainHead(row));

@@ -4,6 +4,7 @@ import { issue } from '../../database/session/issue.ts';
 import { sql } from '../../database/statements/sql.ts';
 import type { BatchKind, SqlRow, SqlSession } from '../../host/database.ts';
 import type { StoredEvent, StreamEvent } from '../events/model/event.ts';
+import { horizon } from '../events/store/horizon.ts';
 import { columns, toEvent } from '../events/store/log.ts';
 import { aggregateLimits } from './limits.ts';
 
@@ -128,7 +129,7 @@ export async function readAllStreams(
 			select hash from flotilla_log as earlier
 			where earlier.stream = flotilla_log.stream and earlier.version = flotilla_log.version - 1) end as previous,
 			(select 1 from flotilla_streams where stream = flotilla_log.stream) as head
-		from flotilla_log where position > ${afterPosition} and stream is not null
+		from flotilla_log where position > ${afterPosition} and position <= ${horizon} and stream is not null
 		order by position limit ${aggregateLimits.readBatchSize}`);
 	return rows.map((row) => ({
 		event: toStreamEvent(row),

@@ -11,8 +11,8 @@ import type { LogExtent } from '../events/model/epochs.ts';
 import type { StoredEvent } from '../events/model/event.ts';
 import { copyPattern } from '../events/model/moved-events.ts';
 import { epochAt, epochsBetween, toEpochs } from '../events/store/epoch-table.ts';
-import { columns, newestPosition, toEvent } from '../events/store/log.ts';
-import { deletedUntil } from '../events/store/log-deletion.ts';
+import { horizonAfter } from '../events/store/horizon.ts';
+import { columns, deletedUntil, toEvent } from '../events/store/log.ts';
 import { revealPersonal } from '../events/store/secrets.ts';
 import { streamingLimits } from './limits.ts';
 import { asPublished, rowsOfEvents } from './published-events.ts';
@@ -65,10 +65,11 @@ export async function readPage(
 		key === undefined ? eventLimits.readBatchSize : streamingLimits.eventsScannedPerKey;
 	// Without `+ 0`, SQLite compiles the statement again for each value of the offset.
 	const { rows } = await session.query(sql`
-		with scan as materialized (
-			select ${deletedUntil} as deleted_until, ${newestPosition} as head, coalesce((
-				select position from flotilla_log where position > ${after}
-				order by position limit 1 offset ${scanned - 1} + 0), ${newestPosition}) as scanned_until
+		with log as materialized (select ${horizonAfter(after)} as head), scan as materialized (
+			select ${deletedUntil} as deleted_until, head, coalesce((
+				select position from flotilla_log where position > ${after} and position <= head
+				order by position limit 1 offset ${scanned - 1} + 0), head) as scanned_until
+			from log
 		), bounds as materialized (
 			select deleted_until, head, coalesce((
 				select min(position) from (

@@ -78,8 +78,8 @@ export class ServedLog {
 	/** Finds a position that includes an event, or all committed ones. @param place An id, or `latest`. */
 	async positionOf(place: string): Promise<Mark> {
 		if (place === latest) {
-			const { unnumbered, ...head } = await this.#read(readHead);
-			return unnumbered === undefined ? head : this.positionOf(unnumbered);
+			const { waiting, ...head } = await this.#read(readHead);
+			return waiting === undefined ? head : this.positionOf(waiting);
 		}
 		let position: Mark | undefined;
 		const isFound = async (): Promise<boolean> => {
@@ -88,7 +88,7 @@ export class ServedLog {
 		};
 		if (!(await isFound())) await this.#until(isFound);
 		if (position !== undefined) return position;
-		const message = `The event ${place} of ${this.#database.name} has no position yet.`;
+		const message = `The event ${place} of ${this.#database.name} cannot be read yet.`;
 		throw new FlotillaError('FLOTILLA_UNAVAILABLE', message);
 	}
 
@@ -133,9 +133,11 @@ export class ServedLog {
 		for (let attempts = 0; !this.#isClosed;) {
 			const found = await this.#read(readHead);
 			if ((await isDone(found)) || clock.monotonicMs() >= endMs) return found;
-			// Positions follow a commit within moments, and nothing announces them.
-			const isSoon = found.unnumbered !== undefined;
-			await commits.idle(isSoon ? backoffMs(++attempts, 2, pollMs) : pollMs);
+			// Positions and the horizon follow a commit within moments, and nothing announces them.
+			const isSoon = found.waiting !== undefined;
+			await commits.idle(
+				isSoon ? backoffMs(++attempts, eventLimits.heldBackDelayMs, pollMs) : pollMs,
+			);
 		}
 		const message = `This instance of ${this.#database.name} is stopping.`;
 		throw new FlotillaError('FLOTILLA_UNAVAILABLE', message);

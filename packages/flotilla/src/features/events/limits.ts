@@ -2,6 +2,10 @@
 export const eventLimits = {
 	/** Events that get their positions in one transaction, on a shared database. */
 	numberingBatchSize: 512,
+	/** Positions after which a writer settles the log on a server. A reader searches about so many events for a gap. */
+	settlingInterval: 1_000,
+	/** First delay before a reader looks again at events that wait behind a gap. It doubles up to the interval of polls. */
+	heldBackDelayMs: 2,
 	/** Events that one statement reads from the log. */
 	readBatchSize: 512,
 	/** Positions that such a statement searches for the events that its reader wants. */

@@ -94,7 +94,7 @@ test('projections read nothing while they rest, and then share one page', async 
 		while (seen.written + seen.struck < 2 * count) await turn();
 	};
 	const counts = () =>
-		['as head,\n', 'as page', 'set cursors'].map(
+		['as id\n', 'as page', 'set cursors'].map(
 			(part) => notes.statements.filter((text) => text.includes(part)).length,
 		);
 	// The first event after an idle time does not wait.

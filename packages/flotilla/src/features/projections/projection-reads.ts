@@ -180,8 +180,8 @@ export class ProjectionReads {
 	): Promise<Mark | undefined> {
 		if (!mayLag || place !== latest || service !== this.#parts.store.database.name)
 			return undefined;
-		const { unnumbered, ...head } = await take(readHead);
-		return unnumbered === undefined ? head : undefined;
+		const { waiting, ...head } = await take(readHead);
+		return waiting === undefined ? head : undefined;
 	}
 
 	/** Makes a session that puts the names of tables into statements. */

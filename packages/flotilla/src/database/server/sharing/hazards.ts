@@ -30,7 +30,7 @@ export const SHAREABLE: ReadonlySet<string> =
 	json_build_array json_build_object json_each json_each_text json_object_agg json_populate_record
 	json_populate_recordset json_to_record json_to_recordset jsonb_agg jsonb_array_elements jsonb_array_elements_text
 	jsonb_build_array jsonb_build_object jsonb_each jsonb_each_text jsonb_object_agg jsonb_populate_record
-	jsonb_populate_recordset jsonb_to_record jsonb_to_recordset jsonb_to_tsvector left length lower ltrim make_timestamptz
+	jsonb_populate_recordset jsonb_to_record jsonb_to_recordset jsonb_to_tsvector lag left length lower ltrim make_timestamptz
 	max md5 min nextval octet_length pg_column_size pg_get_serial_sequence pg_sleep pg_trigger_depth pg_typeof phraseto_tsquery
 	plainto_tsquery position quote_ident quote_literal quote_nullable random replace right round row_number row_to_json
 	rtrim session_user starts_with statement_timestamp string_agg substr substring sum
@@ -42,8 +42,8 @@ export const SHAREABLE: ReadonlySet<string> =
 	strict_word_similarity_op unaccent uuid_generate_v1 uuid_generate_v1mc uuid_generate_v4
 	word_similarity_commutator_op word_similarity_op`);
 
-/** The platform calls it only as the last statement of a group, and has written it for that. */
-const OF_PLATFORM = words('flotilla_lock_log');
+/** The platform has written them for groups. It takes positions only in the last statement of one. */
+const OF_PLATFORM = words('flotilla_take_positions flotilla_settle_log');
 
 const TIME = words(
 	'now current_timestamp current_time localtimestamp localtime transaction_timestamp moddatetime',

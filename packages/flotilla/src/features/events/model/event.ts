@@ -39,7 +39,7 @@ export interface StreamEvent extends LogEvent {
 }
 
 export interface StoredEvent extends LogEvent {
-	/** Positions increase in commit order, from 1. They may have gaps. */
+	/** Positions begin at 1, and may have gaps. A transaction that follows another gets higher ones; concurrent ones get either order. */
 	readonly position: number;
 }
 

@@ -7,6 +7,7 @@ import { Workers } from '../../../work/workers.ts';
 import { eventLimits } from '../limits.ts';
 import type { Share } from '../model/share.ts';
 import { pollQuery } from '../store/delivery-poll.ts';
+import { holderPrefix } from '../store/horizon.ts';
 
 /** Notifies the other instances that one has joined or left. */
 const changedMessage = 'deliverers';
@@ -26,11 +27,13 @@ export interface DeliverersParts {
 
 export interface Poll {
 	readonly share: Share;
-	/** The newest position of the log. */
+	/** The horizon of the log. */
 	readonly head: number;
 	/** No event between this position and `head` belongs to the share of the previous poll. */
 	readonly shareHead: number;
 	readonly hasPending: boolean;
+	/** Whether the log should be settled. See `horizon.ts`. */
+	readonly isUnsettled: boolean;
 }
 
 /**
@@ -51,7 +54,14 @@ export class Deliverers {
 	constructor(parts: DeliverersParts) {
 		const { database, clock, holder, leaseMs } = parts;
 		this.#parts = parts;
-		this.#workers = new Workers({ database, clock, group: 'delivery', id: holder, leaseMs });
+		this.#workers = new Workers({
+			database,
+			clock,
+			group: 'delivery',
+			id: holder,
+			holder: holderPrefix + holder,
+			leaseMs,
+		});
 		this.#task = new BackgroundTask({
 			clock,
 			intervalMs: eventLimits.idlePollIntervalMs,
@@ -112,9 +122,11 @@ export class Deliverers {
 			head: Number(own.head),
 			shareHead: Number(own.share_head),
 			hasPending: Number(own.has_pending) === 1,
+			isUnsettled: Number(own.is_unsettled) === 1,
 		};
-		const { head, hasPending } = this.#last;
-		const hasWork = Number(own.has_work) === 1 || hasPending || head !== previous?.head;
+		const { head, hasPending, isUnsettled } = this.#last;
+		const hasWork =
+			Number(own.has_work) === 1 || hasPending || isUnsettled || head !== previous?.head;
 		const isNeeded = hasWork || rows.length > 1 || Number(own.renewal) < 0;
 		this.#quietPolls = isNeeded ? 0 : this.#quietPolls + 1;
 		if (this.#quietPolls < quietPollsBeforeRest) this.#task.wakeIn(databaseLimits.pollIntervalMs);

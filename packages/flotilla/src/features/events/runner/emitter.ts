@@ -8,6 +8,7 @@ import { Throttle } from '../../../host/throttle.ts';
 import type { Telemetry } from '../../../telemetry/telemetry.ts';
 import type { TransactionPart, TransactionRun } from '../../../work/transaction-part.ts';
 import type { UnitOfWork } from '../../../work/unit-of-work.ts';
+import { eventLimits } from '../limits.ts';
 import type { Emitting } from '../model/major-versions.ts';
 import {
 	changedMessage,
@@ -109,6 +110,9 @@ export class Emitter implements TransactionPart {
 				else if (nesting.hasWork) this.#changed();
 				this.outcomes.committed(context, log.events);
 			},
+			failed: () => {
+				if (log.mayLeaveGap) this.dispatcher?.settleSoon();
+			},
 		};
 	}
 
@@ -147,7 +151,12 @@ export class Emitter implements TransactionPart {
 		this.#parts.unit.hooks.appended();
 		const { stored } = log;
 		const last = stored.at(-1);
-		if (last !== undefined) this.epochs.committed(last);
+		if (last !== undefined) {
+			this.epochs.committed(last);
+			// The events of a transaction have consecutive positions.
+			if (last.position % eventLimits.settlingInterval < stored.length)
+				this.dispatcher?.settleSoon();
+		}
 		if (wasPrepared) this.dispatcher?.numberSoon();
 		else this.dispatcher?.wake(stored, keys);
 		this.#parts.unit.database.notify(commitMessageOf(keys));

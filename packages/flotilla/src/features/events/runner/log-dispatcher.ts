@@ -16,6 +16,7 @@ import { isSameShare } from '../model/share.ts';
 import type { Reader } from '../model/subscriptions.ts';
 import { hasPending, isLogEmpty, numberPending } from '../store/append.ts';
 import { alignCursor, type Backfill } from '../store/backfill.ts';
+import { settleLog } from '../store/horizon.ts';
 import { listReaders } from '../store/readers.ts';
 import { Deliverers, type Poll } from './deliverers.ts';
 import type { LogEpochs } from './log-epochs.ts';
@@ -59,6 +60,8 @@ export class LogDispatcher {
 	readonly #readers: BackgroundTask;
 	/** Assigns positions to pending events. */
 	readonly #numbering: BackgroundTask;
+	/** Makes the gaps of the log final. It runs only on a server. */
+	readonly #settling: BackgroundTask;
 	/** Whether events are known to be pending. */
 	#hasPending = false;
 	/** Set on a database server. */
@@ -108,6 +111,13 @@ export class LogDispatcher {
 			retryDelayMs: databaseLimits.pollIntervalMs,
 			onError: (error) => this.#log('events could not be numbered', { error: String(error) }),
 		});
+		this.#settling = new BackgroundTask({
+			clock,
+			run: () =>
+				singleStatement(database, 'transaction', (session) => settleLog(session, database.dialect)),
+			// The next poll asks again.
+			onError: (error) => this.#log('the log could not be settled', { error: String(error) }),
+		});
 		this.#awaitingEvents = new BackgroundTask({
 			clock,
 			intervalMs: eventLimits.subscriptionPollIntervalMs,
@@ -120,6 +130,7 @@ export class LogDispatcher {
 	start(): void {
 		this.#retention.start();
 		this.#numbering.start(Infinity);
+		if (this.#deliverers !== undefined) this.#settling.start(Infinity);
 		if (this.#deliverers === undefined) this.#readers.start();
 		else if (this.#parts.hasEvents) this.#deliverers.start();
 		else this.#awaitingEvents.start();
@@ -150,6 +161,11 @@ export class LogDispatcher {
 		else this.#offer([]);
 	}
 
+	/** Called when a transaction may have left a gap, and at intervals of positions. */
+	settleSoon(): void {
+		this.#settling.wake();
+	}
+
 	/** Called when parked keys may have become due. */
 	retryParked(): void {
 		for (const queue of this.#queues.values()) queue.retryParked();
@@ -165,7 +181,7 @@ export class LogDispatcher {
 	/** Waits for the deliveries in progress, and saves the cursors. */
 	async close(): Promise<void> {
 		this.#readers.stop();
-		const tasks = [this.#awaitingEvents, this.#numbering, this.#retention];
+		const tasks = [this.#awaitingEvents, this.#numbering, this.#settling, this.#retention];
 		await Promise.all(tasks.map((task) => task.close()));
 		await this.#readers.close();
 		await this.#deliverers?.close();
@@ -192,6 +208,7 @@ export class LogDispatcher {
 	/** Notifications may be lost, so a poll also finds the events of other instances. */
 	#polled(poll: Poll, previous: Poll | undefined): void {
 		if (poll.hasPending) this.numberSoon();
+		if (poll.isUnsettled) this.settleSoon();
 		if (previous === undefined) this.#readers.start();
 		else if (!isSameShare(previous.share, poll.share) || this.#hasLostClaim) this.#readers.wake();
 		else this.#passOn(poll);

@@ -3,7 +3,7 @@ import type { Database, SqlSession } from '../../../host/database.ts';
 import type { Host } from '../../../host/host.ts';
 import type { Telemetry } from '../../../telemetry/telemetry.ts';
 import type { StoredEvent } from '../model/event.ts';
-import { lockingAtEnd } from '../store/append.ts';
+import { lockAtEnd } from '../store/append.ts';
 import { epochInsert } from '../store/epoch-table.ts';
 import { newestPosition } from '../store/log.ts';
 import { isEventLost } from '../store/log-deletion.ts';
@@ -49,11 +49,10 @@ export class LogEpochs {
 	#insert(session: SqlSession): Promise<unknown> {
 		const { database, host } = this.#parts;
 		const nonce = Buffer.from(host.crypto.randomBytes(4)).toString('hex');
-		const statements = [
-			...lockingAtEnd[database.dialect],
-			epochInsert(newestPosition, Math.floor(host.clock.wallMs()), nonce),
-		];
-		return Promise.all(statements.map((statement) => session.query(statement)));
+		return Promise.all([
+			lockAtEnd(session, database),
+			session.query(epochInsert(newestPosition, Math.floor(host.clock.wallMs()), nonce)),
+		]);
 	}
 
 	async #resume(session: SqlSession): Promise<void> {

@@ -57,6 +57,11 @@ export class LogWriter implements LogHandle {
 		return positioned(this.#appended);
 	}
 
+	/** Whether a failure of the transaction may leave a gap in the log. */
+	get mayLeaveGap(): boolean {
+		return this.#appended.some(({ isSent }) => isSent);
+	}
+
 	/** Runs `work` after all earlier work, and after the events that were emitted so far. `Promise.all` is then safe. */
 	async inTurn<T>(work: () => Promise<T>): Promise<T> {
 		this.emission.nesting.noteWork();

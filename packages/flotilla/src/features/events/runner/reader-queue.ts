@@ -2,6 +2,7 @@ import { lastingAddress } from '../../../context/identity.ts';
 import { tenantOfId } from '../../../context/tenant-ids.ts';
 import { databaseLimits } from '../../../database/limits.ts';
 import { BackgroundTask } from '../../../host/background-task.ts';
+import { backoffMs } from '../../../host/backoff.ts';
 import { eventLimits } from '../limits.ts';
 import type { StoredEvent } from '../model/event.ts';
 import { type KeyEvent, next } from '../model/key-life.ts';
@@ -36,6 +37,8 @@ export class ReaderQueue {
 	readonly #unsettled: KeyQueue[] = [];
 	/** When the log must be read again, on the monotonic clock. */
 	#readDueMs = Number.NEGATIVE_INFINITY;
+	/** The consecutive reads that have stopped at the same gap. */
+	#heldBackReads = 0;
 
 	constructor(parts: ReaderParts) {
 		this.events = parts.events;
@@ -100,7 +103,7 @@ export class ReaderQueue {
 	/**
 	 * Called after each poll of a database server. Catches up with the log, and saves the cursor.
 	 *
-	 * @param head The newest position of the log.
+	 * @param head The horizon of the log.
 	 * @param shareHead The events after this position belong to other shares, so they need no read.
 	 */
 	polled(head: number, shareHead: number): void {
@@ -188,12 +191,23 @@ export class ReaderQueue {
 		if (claim !== undefined) this.#readDueMs = nowMs + eventLimits.countIntervalMs;
 		const after = this.#cursor.progress.read;
 		const range = { reader: subscriber.service, events: this.events, after, count, claim };
-		const { events, position, isFull } = await (this.mayHaveParked
+		const { events, position, isFull, isHeldBack } = await (this.mayHaveParked
 			? reads.alone(range)
 			: reads.shared(range));
 		this.#take(position, events);
+		if (position > after || !isHeldBack) this.#heldBackReads = 0;
 		if (isFull) this.#readSoon();
+		else if (isHeldBack) this.#readAfterGap();
 		return isFull;
+	}
+
+	/** The commit that fills a gap may concern another share, and one that fails announces nothing. */
+	#readAfterGap(): void {
+		const { heldBackDelayMs } = eventLimits;
+		this.#readDueMs = Number.NEGATIVE_INFINITY;
+		this.#task.wakeIn(
+			backoffMs(++this.#heldBackReads, heldBackDelayMs, databaseLimits.pollIntervalMs),
+		);
 	}
 
 	#canTake(events: readonly StoredEvent[]): boolean {

@@ -1,20 +1,21 @@
-// A reader that has seen a position never looks back, so no event may appear at a lower one later.
+// A reader that has seen a position never looks back, so it reads only as far as no event can appear later.
 //
 // - An embedded database has one writer, which takes the next position.
-// - On a server, a transaction takes positions from a sequence in the packet of its COMMIT, under a lock that lasts
-//   until then. A COMMIT that fails leaves a gap.
-// - Where that lock would be held for long, events are inserted as pending, without a position: in a prepared
-//   transaction, before a statement that reads them, and on a replicated database. The next holder of the lock numbers
-//   them first, so no later event overtakes them.
+// - On a server, a transaction takes consecutive positions from a sequence in the packet of its COMMIT. Others do not wait
+//   for that COMMIT, and one that fails leaves a gap. So readers stop at the horizon: see `horizon.ts`.
+// - Where readers would wait for long, events are inserted as pending, without a position: in a prepared transaction,
+//   before a statement that reads them, and on a replicated database. The next writer numbers them first, so no later
+//   event overtakes them.
 
 import { batched, rowSource } from '../../../database/rows/batched-rows.ts';
 import { issue } from '../../../database/session/issue.ts';
 
 import { commaSeparated, type Sql, sql } from '../../../database/statements/sql.ts';
-import type { BatchKind, Dialect, SqlSession } from '../../../host/database.ts';
+import type { BatchKind, Database, Dialect, SqlSession } from '../../../host/database.ts';
 import { eventLimits } from '../limits.ts';
 import type { LogEvent, StoredEvent, StreamEvent } from '../model/event.ts';
 import { keyHash } from '../model/share.ts';
+import { settleLog } from './horizon.ts';
 import { columns, limitTo, newestPosition, toEvent } from './log.ts';
 
 type AppendedEvent = LogEvent & Partial<StreamEvent>;
@@ -23,6 +24,8 @@ type AppendedEvent = LogEvent & Partial<StreamEvent>;
 export interface Appended {
 	readonly event: AppendedEvent;
 	position: number | undefined;
+	/** Whether a server may have given it a position, so that a failure of its transaction leaves a gap. */
+	isSent?: boolean;
 }
 
 /** After their commit: the events with their positions, or none if some are not known. */
@@ -129,21 +132,24 @@ function selectRows(position: Sql, rows: readonly Appended[], dialect: Dialect):
 
 const newEvents: BatchKind<Appended> = {
 	tables: ['flotilla_log'],
-	write: (rows, dialect) => sql`${intoLog} ${selectRows(pending, rows, dialect)}`,
-	insertLast(rows, dialect) {
+	write(rows, dialect) {
+		for (const row of rows) row.isSent = true;
+		return sql`${intoLog} ${selectRows(pending, rows, dialect)}`;
+	},
+	insertLast(rows, dialect, isSplit) {
+		for (const row of rows) row.isSent = true;
 		if (rows.length === 0) return [numbering[dialect]];
 		if (dialect === 'postgres') {
+			// The positions of several statements are consecutive only if other writers wait.
 			return [
 				sql`
-				with locked as materialized (${numbering.postgres})
-				${intoLog} ${selectRows(sql`nextval('flotilla_log_positions'), null`, rows, dialect)}, locked
+				with taken as materialized (select flotilla_take_positions(${rows.length}, ${isSplit}) as last)
+				${intoLog} ${selectRows(sql`last + ordinal, null`, rows, dialect)}, taken
 				returning position, id`,
 			];
 		}
-		// Only simulated servers have this dialect. They reject a COMMIT after another one has taken the positions.
-		// Readers must tolerate gaps there too, so one key in eight leaves one.
-		const gap = Number(keyHash(rows[0]?.event.orderingKey ?? '') % 8 === 0);
-		const position = sql`${newestPosition} + ordinal + ${gap}, null`;
+		// Only simulated servers have this dialect. They put the last position in the place of the marked parameter.
+		const position = sql`/* take positions */ ${rows.length} + ordinal, null`;
 		return [
 			numbering.sqlite,
 			sql`${intoLog} ${selectRows(position, rows, dialect)} returning position, id`,
@@ -155,20 +161,21 @@ const newEvents: BatchKind<Appended> = {
 	},
 };
 
-/** Gives positions to the pending events, as many as `limit` allows. */
+/** Gives positions to the pending events, as many as `limit` allows. A simulated server replaces the marked parameter. */
 function numberInSqlite(limit: Sql): Sql {
 	return sql`
 		with next as materialized (
-			select entry, row_number() over (order by entry) + ${newestPosition} as number
+			select entry, row_number() over (order by entry)
+				+ coalesce(/* take pending positions */ ${null}, ${newestPosition}) as number
 			from (select entry from flotilla_log where position is null order by entry + 0 ${limit}) as first
 		)
 		update flotilla_log set position = next.number, is_pending = null from next
 		where flotilla_log.entry = next.entry`;
 }
 
-/** Takes the lock, and gives positions to all pending events. */
+/** Gives positions to all pending events. */
 const numbering: Readonly<Record<Dialect, Sql>> = {
-	postgres: sql`select flotilla_lock_log()`,
+	postgres: sql`select flotilla_take_positions(0, false)`,
 	sqlite: numberInSqlite(sql``),
 };
 
@@ -203,15 +210,27 @@ export async function numberPending(
 	return rows.map(toEvent).sort((left, right) => left.position - right.position);
 }
 
-const isSequenceBehind = sql`${newestPosition} > (select last_value - (not is_called)::int from flotilla_log_positions)`;
+/** A copy by logical replication or by a tool has the rows, but not the value of the sequence. */
+const catchingUp = sql`
+	select setval('flotilla_log_positions', used)
+	from (select greatest(${newestPosition}, (select settled from flotilla_log_settled)) as used) as log
+	where used > (select last_value - (not is_called)::int from flotilla_log_positions)`;
 
-/** The statements after which no other transaction appends until this one ends, and the next position follows the newest. */
-export const lockingAtEnd: Readonly<Record<Dialect, readonly Sql[]>> = {
-	sqlite: [],
-	postgres: [
-		// Pending events must not get their positions yet, so this is only the lock of `flotilla_lock_log`.
-		sql`select pg_advisory_xact_lock(hashtext('flotilla log'), 'flotilla_log'::regclass::oid::int)`,
-		// A copy by logical replication or by a tool has the rows, but not the value of the sequence.
-		sql`select setval('flotilla_log_positions', ${newestPosition}) where ${isSequenceBehind}`,
-	],
-};
+/**
+ * Issues the statements after which no other transaction appends until this one ends, the next position follows the newest,
+ * and all gaps are final. Pending events do not get their positions yet.
+ */
+export function lockAtEnd(
+	session: SqlSession,
+	{ kind, dialect }: Pick<Database, 'kind' | 'dialect'>,
+): Promise<unknown> | undefined {
+	if (dialect === 'sqlite') return kind === 'server' ? settleLog(session, dialect) : undefined;
+	return Promise.all([
+		session.query(
+			sql`select pg_advisory_xact_lock(hashtext('flotilla log'), 'flotilla_log'::regclass::oid::int)`,
+		),
+		session.query(
+			sql`select flotilla_settle_log() from (select count(setval) from (${catchingUp}) as moved) as caught_up`,
+		),
+	]);
+}

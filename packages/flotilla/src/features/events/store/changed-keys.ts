@@ -1,10 +1,11 @@
 import { sql } from '../../../database/statements/sql.ts';
 import type { SqlSession } from '../../../host/database.ts';
 import { eventLimits } from '../limits.ts';
-import { limitTo, newestPosition } from './log.ts';
+import { horizon } from './horizon.ts';
+import { limitTo } from './log.ts';
 
 export interface ChangedKeys {
-	/** The newest position of the log. */
+	/** The horizon of the log. The next read repeats the keys beyond it. */
 	readonly head: number;
 	/** `undefined` if any key may have changed. */
 	readonly keys: readonly string[] | undefined;
@@ -22,7 +23,7 @@ export async function readChangedKeys(
 	after: number | undefined,
 ): Promise<ChangedKeys> {
 	const { rows } = await session.query(sql`
-		select ${newestPosition} as head, null as ordering_key
+		select ${horizon} as head, null as ordering_key
 		union all select 0, ordering_key from (
 			select ordering_key from flotilla_log where position > ${after ?? Number.MAX_SAFE_INTEGER}
 			order by position ${limit}) as numbered

@@ -1,25 +1,30 @@
 import { type Sql, sql } from '../../../database/statements/sql.ts';
 import type { Share } from '../model/share.ts';
 import { somePending } from './append.ts';
+import { holderPrefix, horizon, isSettlingDue, takesTurns } from './horizon.ts';
 import { newestPosition } from './log.ts';
 import { isRowInShare } from './shares.ts';
 
 interface PreviousPoll {
 	readonly share: Share;
-	/** The newest position of the log at that time. */
+	/** The horizon of the log at that time. */
 	readonly head: number;
 }
 
 /** Selects the rows of the instances that deliver, each with the state of the log. */
 export function pollQuery(isMember: Sql, nowMs: number, previous: PreviousPoll | undefined): Sql {
+	// An instance of an earlier version makes writers take turns, so the others must find out whether it is alive.
 	const hasWork = sql`
-		exists (select 1 from flotilla_readers where events <> '{}' and position < ${newestPosition})
+		exists (select 1 from flotilla_leases where ${isMember} and holder not like ${`${holderPrefix}%`})
+		or exists (select 1 from flotilla_readers where events <> '{}' and position < ${newestPosition})
 		or exists (select 1 from flotilla_readers join flotilla_parked using (reader) where next_at_ms <= ${nowMs})`;
 	return sql`
-		select name, holder, renewal, ${newestPosition} as head, ${shareHeadSince(previous)} as share_head,
+		with log as materialized (select ${horizon} as head)
+		select name, holder, renewal, head, ${shareHeadSince(previous)} as share_head,
 			case when ${hasWork} then 1 else 0 end as has_work,
-			case when ${somePending} then 1 else 0 end as has_pending
-		from flotilla_leases where ${isMember} order by name`;
+			case when ${somePending} then 1 else 0 end as has_pending,
+			case when head < ${newestPosition} or ${isSettlingDue} or ${takesTurns} then 1 else 0 end as is_unsettled
+		from flotilla_leases, log where ${isMember} order by name`;
 }
 
 /** Searches backwards, and only among the events since the previous poll. */

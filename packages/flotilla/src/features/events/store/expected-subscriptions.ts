@@ -1,7 +1,7 @@
 import { sql } from '../../../database/statements/sql.ts';
 import type { SqlSession } from '../../../host/database.ts';
 import type { Reader, ReaderRow } from '../model/subscriptions.ts';
-import { newestPosition } from './log.ts';
+import { horizon } from './horizon.ts';
 import { declareReaders, listReaders, lockReader, saveSubscriptions } from './readers.ts';
 import { addStartPoints, eventsWithStartPoint, markStart } from './start-points.ts';
 
@@ -94,7 +94,7 @@ export async function keepUnknown(
 	const kept = await eventsWithStartPoint(session, reader);
 	const unknown = undecided.filter((event) => !kept.includes(event));
 	// Without subscriptions the cursor does not advance, and would keep the whole log.
-	const position = subscribed.length === 0 ? newestPosition : sql`${row.position}`;
+	const position = subscribed.length === 0 ? horizon : sql`${row.position}`;
 	await addStartPoints(session, { reader, events: unknown, position }, nowMs);
 	return unknown;
 }

@@ -2,16 +2,13 @@
 // `deleted` has the position of the newest deleted event, or 0. Its reader `/log` is not the name of any service, and it
 // keeps no events.
 
-import { type Sql, sql } from '../../../database/statements/sql.ts';
+import { sql } from '../../../database/statements/sql.ts';
 import type { SqlSession } from '../../../host/database.ts';
 import { eventLimits } from '../limits.ts';
 import type { StoredEvent } from '../model/event.ts';
 import { deleteEpochsBefore } from './epoch-table.ts';
-
-const isDeleted = sql`reader = '/log' and event = 'deleted'`;
-
-/** The log is complete after this position. */
-export const deletedUntil: Sql = sql`(select position from flotilla_start_points where ${isDeleted})`;
+import { horizon } from './horizon.ts';
+import { deletedUntil, isDeleted } from './log.ts';
 
 /** Deletes the events up to a position, and records it. @param until 0 deletes nothing. @returns How many. */
 async function deleteUntil(session: SqlSession, until: number): Promise<number> {
@@ -44,7 +41,7 @@ export async function deleteOldEvents(session: SqlSession, beforeMs: number): Pr
 		select coalesce(max(position), 0) as position from (
 			select position from flotilla_log
 			where position <= ${Math.min(until, Number.MAX_SAFE_INTEGER)} and emitted_at_ms < ${beforeMs}
-				and stream is null and position < coalesce(
+				and stream is null and position < ${horizon} and position < coalesce(
 					(select min(position) from (${oldest}) as oldest
 						where stream is not null or emitted_at_ms >= ${beforeMs}),
 					(select max(position) from flotilla_log))

@@ -3,6 +3,7 @@ import { isOfAnyTenant } from '../../../database/migrations/tenant-ids.ts';
 import { sql } from '../../../database/statements/sql.ts';
 import type { SqlSession } from '../../../host/database.ts';
 import type { StoredEvent } from '../model/event.ts';
+import { horizon } from './horizon.ts';
 import { columns, toEvent } from './log.ts';
 
 interface LogPart {
@@ -31,7 +32,7 @@ export async function listEvents(
 				order by position desc limit 1 offset ${last}), 0)`
 			: (after ?? 0);
 	const { rows } = await session.query(sql`
-		select ${columns} from flotilla_log where position > ${start} ${ofKey}
+		select ${columns} from flotilla_log where position > ${start} and position <= ${horizon} ${ofKey}
 		order by position limit ${count}`);
 	return rows.map(toEvent);
 }

@@ -8,8 +8,18 @@ export function isOneOf(events: readonly string[]): Sql {
 	return sql`(ltrim(event, '@0123456789-abcdefghijklmnopqrstuvwxyz') in (${names}) and event like '%@%')`;
 }
 
-/** Keep it a scalar subquery: in `from`, SQLite moves outer conditions into it, and then scans the whole log for the maximum. */
+/**
+ * An event may still commit before it, so readers use `horizon`.
+ *
+ * Keep it a scalar subquery: in `from`, SQLite moves outer conditions into it, and then scans the whole log for the maximum.
+ */
 export const newestPosition: Sql = sql`(select coalesce(max(position), 0) from flotilla_log)`;
+
+/** The row of `flotilla_start_points` that `log-deletion.ts` keeps. */
+export const isDeleted: Sql = sql`reader = '/log' and event = 'deleted'`;
+
+/** The log is complete after this position. */
+export const deletedUntil: Sql = sql`(select position from flotilla_start_points where ${isDeleted})`;
 
 /** A row of an earlier release has version 1 if its event had no upcaster at the upgrade. */
 const schemaVersion = sql`coalesce(schema_version, (

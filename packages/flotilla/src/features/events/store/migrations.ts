@@ -1,6 +1,7 @@
 import type { Migration, PlatformMigration } from '../../../database/migrations/migration.ts';
 import { completingMigrations } from './completing-migrations.ts';
 import { epochsMigration } from './epoch-table.ts';
+import { horizonMigration } from './horizon-migration.ts';
 import { identityMigration } from './identity-migration.ts';
 import { tenantsMigration } from './tenants-migration.ts';
 
@@ -289,5 +290,6 @@ export const messagingMigrations: readonly Migration[] = [
 	identityMigration,
 	tenantsMigration,
 	...completingMigrations,
+	horizonMigration,
 	parkedOrder,
 ];

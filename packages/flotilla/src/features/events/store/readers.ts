@@ -12,7 +12,8 @@ import {
 	renewalOf,
 	type Subscription,
 } from '../model/subscriptions.ts';
-import { isOneOf, newestPosition } from './log.ts';
+import { horizon } from './horizon.ts';
+import { isOneOf } from './log.ts';
 import { retryParked, setParkedAside } from './parked.ts';
 import { addStartPoints, firstCursor, removeStartPoints } from './start-points.ts';
 
@@ -26,7 +27,7 @@ export async function declareReaders(
 	nowMs: number,
 ): Promise<void> {
 	await Promise.all(
-		readers.map((reader) => addReader(session, { reader, position: newestPosition }, nowMs)),
+		readers.map((reader) => addReader(session, { reader, position: horizon }, nowMs)),
 	);
 }
 
@@ -101,7 +102,7 @@ export async function renewReader(
 	decline(session, reader, declined);
 	await Promise.all([
 		// The cursor may move on before the dispatcher hears of a new subscription.
-		addStartPoints(session, { reader, events: added, position: newestPosition }, nowMs),
+		addStartPoints(session, { reader, events: added, position: horizon }, nowMs),
 		// The version that subscribes may come back, or may not have come yet.
 		addStartPoints(session, { reader, events: expired, position: sql`${row.position}` }, nowMs),
 		// Keys may have waited for this version.

@@ -1,7 +1,8 @@
 import { identityKey } from '../../../database/migrations/current-schema.ts';
 import type { Dialect } from '../../../host/database.ts';
+import { horizonTables } from './horizon-migration.ts';
 
-/** Every event of a service once, with a position in commit order. Events of aggregates also have a stream, a version and a hash. */
+/** Every event of a service once, with its position. Events of aggregates also have a stream, a version and a hash. */
 const log = (dialect: Dialect): string => `
 create table flotilla_log (
 	entry ${identityKey[dialect]},
@@ -28,21 +29,12 @@ create index flotilla_log_pending on flotilla_log (entry) where is_pending is no
 create table flotilla_epochs (after_position bigint primary key, number bigint not null, nonce text not null);
 create table flotilla_schema_versions (address text primary key, first_version bigint not null, newest_version bigint not null);`;
 
-/** PostgreSQL assigns the positions under a lock: see `append.ts`. `flotilla_turn` has no rows: groups of transactions lock it. */
+/** PostgreSQL takes the positions from a sequence: see `append.ts`. `flotilla_turn` has no rows: groups of transactions lock it. */
 const positionsOnServer = `
 create table flotilla_turn ();
 alter table flotilla_log add constraint flotilla_log_needs_a_newer_version
 	check ((position is null) = (is_pending is not null)) not valid;
-create sequence flotilla_log_positions owned by flotilla_log.position;
-create function flotilla_lock_log() returns void language plpgsql as $$
-declare
-	next bigint;
-begin
-	perform pg_advisory_xact_lock(hashtext('flotilla log'), 'flotilla_log'::regclass::oid::int);
-	for next in select entry from flotilla_log where is_pending is not null order by entry + 0 loop
-		update flotilla_log set position = nextval('flotilla_log_positions'), is_pending = null where entry = next;
-	end loop;
-end $$;`;
+create sequence flotilla_log_positions owned by flotilla_log.position;`;
 
 /** The cursor of each subscribing service and of each share of its keys, and the keys that the cursor has passed. */
 const readers = `
@@ -122,5 +114,13 @@ create index flotilla_earlier_ids_of_tenants on flotilla_earlier_ids (kind) wher
 /** The tables of events. */
 export function eventsSchema(dialect: Dialect): string {
 	const positions = dialect === 'postgres' ? positionsOnServer : '';
-	return [log(dialect), positions, readers, lateSubscriptions, persons, shared].join('\n');
+	return [
+		log(dialect),
+		positions,
+		readers,
+		lateSubscriptions,
+		persons,
+		shared,
+		horizonTables[dialect],
+	].join('\n');
 }

@@ -5,6 +5,7 @@ import { setBased } from '../../../database/statements/set-based.ts';
 import { list, type Sql, sql } from '../../../database/statements/sql.ts';
 import type { SqlSession } from '../../../host/database.ts';
 import { eventLimits } from '../limits.ts';
+import { horizon } from './horizon.ts';
 import { newestPosition } from './log.ts';
 
 /** Stands for every event, or for every reader that does not exist yet. */
@@ -42,7 +43,7 @@ export async function markStart(
 ): Promise<void> {
 	const untilMs = nowMs + eventLimits.subscriptionTtlMs;
 	const inserts = [wildcard, ...readers].map((reader) =>
-		insert(session, { reader, event: wildcard, position: newestPosition }, untilMs),
+		insert(session, { reader, event: wildcard, position: horizon }, untilMs),
 	);
 	// No reader announces itself to a service without events, so its first ones are new to readers that it cannot know.
 	const extension = session.query(sql`
@@ -62,7 +63,7 @@ async function insert(session: SqlSession, point: StartPoint, untilMs: number): 
 export function firstCursor(nowMs: number): Sql {
 	return sql`coalesce(
 		(select min(position) from flotilla_start_points where reader = ${wildcard} and until_ms > ${nowMs}),
-		${newestPosition})`;
+		${horizon})`;
 }
 
 /** The events for which a reader has a start point, expired or not. */

@@ -6,6 +6,7 @@ import type { SqlRow, SqlSession } from '../../../host/database.ts';
 import { eventLimits } from '../limits.ts';
 import type { StoredEvent } from '../model/event.ts';
 import { type Claim, ClaimLost } from '../model/share.ts';
+import { horizonAfter } from './horizon.ts';
 import { columns, isOneOf, limitTo, newestPosition, toEvent } from './log.ts';
 import { isClaimed, isRowInShare } from './shares.ts';
 
@@ -32,6 +33,8 @@ export interface ReadEvents {
 	readonly position: number;
 	/** Whether more may follow. */
 	readonly isFull: boolean;
+	/** Whether committed events wait beyond the horizon. Nothing announces the end of that. */
+	readonly isHeldBack: boolean;
 }
 
 /**
@@ -87,17 +90,17 @@ function isParkedFor(readers: Sql): Sql {
 		select 1 from flotilla_parked where reader in (${readers}) and ordering_key = flotilla_log.ordering_key)`;
 }
 
-/** Selects no row unless `isAllowed`, and one with only the newest position if there is no event. */
+/** Selects no row unless `isAllowed`, and one with only the bounds of the log if there is no event. */
 function nextEvents(
 	{ events, after, until, count, claim }: ReadRange,
 	{ selected, isWanted, isAllowed }: Readonly<Record<'selected' | 'isWanted' | 'isAllowed', Sql>>,
 ): Sql {
 	return sql`
-		select newest.position as newest, next.* from
-			(select ${newestPosition} as position) as newest
+		with bounds as materialized (select ${horizonAfter(after)} as horizon, ${newestPosition} as newest)
+		select bounds.*, next.* from bounds
 			left join (
 				select ${selected} from flotilla_log
-				where position > ${after} and position <= ${endOfScan(after, until)}
+				where position > ${after} and position <= ${endOfScan(after, until)} and position <= (select horizon from bounds)
 					and ${isOneOf(events)} and ${isRowInShare(claim)} and ${isWanted}
 				order by position ${count === eventLimits.readBatchSize ? readAtOnce : sql`limit ${count}`}
 			) as next on 1 = 1
@@ -111,11 +114,15 @@ function endOfScan(after: number, until = Infinity): number {
 
 function toReadEvents(rows: readonly SqlRow[], { after, until, count }: ReadRange): ReadEvents {
 	const found = rows.filter((row) => row.position !== null).map(toEvent);
-	const newest = Number(rows[0]?.newest);
-	const end = Math.min(newest, endOfScan(after, until));
+	const horizon = Number(rows[0]?.horizon);
+	const end = Math.min(horizon, endOfScan(after, until));
 	const last = found.length < count ? end : found.at(-1)?.position;
-	const isFull = found.length === count || end < newest;
-	return { events: found, isFull, position: Math.max(after, last ?? 0) };
+	return {
+		events: found,
+		position: Math.max(after, last ?? 0),
+		isFull: found.length === count || end < horizon,
+		isHeldBack: horizon < Number(rows[0]?.newest),
+	};
 }
 
 /** Reads the events of one ordering key from `from` to `until`, both included, in order. */

@@ -55,7 +55,7 @@ export class NotesFleet implements AsyncDisposable {
 		const startMs = performance.now();
 		await Promise.all(this.#instances.map((ask) => ask('send', { ...load, commands })));
 		const commandsPerSecond = (load.commands / (performance.now() - startMs)) * 1_000;
-		this.#sent += load.commands;
+		if (load.command !== 'addQuietly') this.#sent += load.commands;
 		// Polls the instances first, which puts no load on the server.
 		await until(async () => (await this.#handled()).reduce((sum, one) => sum + one) >= this.#sent);
 		await until(async () => (await this.delivered()) >= this.#sent);
@@ -64,13 +64,22 @@ export class NotesFleet implements AsyncDisposable {
 	}
 
 	/** Returns the number of rows that the subscriber has committed. */
-	async delivered(): Promise<number> {
-		const text = 'select count(*) as uncounted from notes';
-		return Number((await rowsAt(this.#place.directUrl, 'copies', text))[0]?.uncounted);
+	delivered(): Promise<number> {
+		return this.#rowsOf('copies');
+	}
+
+	/** Returns the number of rows that commands have inserted. */
+	added(): Promise<number> {
+		return this.#rowsOf('notes');
 	}
 
 	[Symbol.asyncDispose](): Promise<void> {
 		return this.#processes.disposeAsync();
+	}
+
+	async #rowsOf(service: string): Promise<number> {
+		const text = 'select count(*) as uncounted from notes';
+		return Number((await rowsAt(this.#place.directUrl, service, text))[0]?.uncounted);
 	}
 
 	#handled(): Promise<number[]> {

@@ -14,7 +14,7 @@ const Id = z.object({ id: z.string() });
 const Total = z.object({ total: z.int() });
 const Notes = contract('notes', {
 	version: 1,
-	commands: { add: { input: Id }, increment: { input: Id } },
+	commands: { add: { input: Id }, addQuietly: { input: Id }, increment: { input: Id } },
 	events: { added: { data: Id, key: 'id' } },
 });
 const Copies = contract('copies', { version: 1 });
@@ -36,6 +36,7 @@ const notes = service(Notes, { migrations }, ({ tx }) => ({
 				await t.run`insert into notes values (${id})`;
 				t.emit.added({ id });
 			}),
+		addQuietly: ({ id }) => tx(async (t) => void (await t.run`insert into notes values (${id})`)),
 		increment: ({ id }) =>
 			tx(async (t) => {
 				const { total } = await t.one(Total)`select total from counter where id = 1`;
@@ -60,8 +61,8 @@ const copies = service(Copies, { needs: { notes: Notes }, migrations }, () => ({
 }));
 
 export interface Load {
-	/** `add` inserts a row; `increment` reads and updates the same row in every call. */
-	readonly command: 'add' | 'increment';
+	/** `add` inserts a row, and `addQuietly` does so without an event; `increment` reads and updates the same row in every call. */
+	readonly command: 'add' | 'addQuietly' | 'increment';
 	readonly commands: number;
 	/** The concurrent callers in each instance. */
 	readonly callers: number;

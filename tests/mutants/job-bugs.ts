@@ -67,7 +67,7 @@ export const jobBugs: readonly Mutant[] = [
 		name: 'run of a schedule is skipped after a takeover',
 		story: 'The instance that has gone has started this run, and runs must not repeat.',
 		file: `${directory}/features/jobs/runner/attempt.ts`,
-		changes: [['!isSkipped(this.#schedule, job)', 'job.takeovers === 0']],
+		changes: [['isSkipped(this.#schedule, job)', 'job.takeovers > 0']],
 		simulations: schedules,
 	},
 ];

@@ -249,8 +249,8 @@ export const bank: readonly Mutant[] = [
 		file: 'packages/flotilla/src/features/jobs/runner/attempt.ts',
 		changes: [
 			[
-				'const options = {\n\t\t\tidempotencyKey,',
-				'const options = {\n\t\t\tidempotencyKey: idempotencyKey && undefined,',
+				'idempotencyKey: shard === homeShard ? idempotencyKey :',
+				'idempotencyKey: shard === homeShard ? undefined :',
 			],
 		],
 		simulations: [reminders],

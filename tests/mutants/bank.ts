@@ -9,6 +9,7 @@ import { replicationBugs } from './replication-bugs.ts';
 import { rewindBugs } from './rewind-bugs.ts';
 import { runtimeBugs } from './runtime-bugs.ts';
 import { sagaBugs } from './saga-bugs.ts';
+import { shardBugs } from './shard-bugs.ts';
 import { stallBugs } from './stall-bugs.ts';
 import { tenantBugs } from './tenant-bugs.ts';
 
@@ -61,6 +62,7 @@ export const bank: readonly Mutant[] = [
 	...stallBugs,
 	...tenantBugs,
 	...groupBugs,
+	...shardBugs,
 	{
 		name: 'handler outside of the transaction',
 		story: 'The event is recorded as seen first, and handled in a separate transaction.',

@@ -48,6 +48,7 @@ const files = [
 	'../simulation/platform/scores/scores.sim.ts',
 	'../simulation/platform/bank/replicated.sim.ts',
 	'../simulation/platform/seats/seats.sim.ts',
+	'../simulation/platform/shards/shards.sim.ts',
 	'../simulation/platform/stalls/stalls.sim.ts',
 	'../simulation/platform/tallies/tallies.sim.ts',
 	'../simulation/platform/tills/tills.sim.ts',

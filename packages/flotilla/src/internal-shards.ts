@@ -4,4 +4,6 @@ export { abortMove, checkMove, type MoveParts, moveTenant } from './features/sha
 export type { MoveProgress, MoveStep } from './features/shards/move/progress.ts';
 export { prepareShard } from './features/shards/runner/prepare.ts';
 export { readMap, readPlacement, type ShardMap } from './features/shards/store/map.ts';
+export { literal, quoted, text, tupleOf } from './features/shards/store/sql-text.ts';
 export { onOwnShard, shardNumbers } from './run/shard-options.ts';
+export type { Sharding } from './service/sharding.ts';

@@ -77,6 +77,42 @@ test('a move that crashes at any step is finished or aborted, and nothing is los
 	await assertBooks(fleet, 'acme', { cash: ids, paused: ids, later: ids, fees: ids, loans: ids });
 });
 
+// A later move in the opposite direction would deadlock with it, across two servers.
+test('a mover that another one has overtaken never holds the locks of both shards', {
+	skip,
+}, async () => {
+	await using shards = new Shards(2);
+	await shards.startAll(bank(), { serve: ['accounts'] });
+	const [parts] = shards.movers(bank()) as [MoveParts];
+	await moveTenant(parts, 'acme', 1);
+	let overtaking: Promise<unknown> | undefined;
+	const locks = { held: 0, most: 0 };
+	const late: MoveParts = {
+		...parts,
+		onProgress: ({ step }) => {
+			if (step !== 'copy' || overtaking !== undefined) return;
+			overtaking = moveTenant(parts, 'acme', 2);
+			locks.most = 0;
+		},
+		databaseOf: async (shard) => {
+			const database = await parts.databaseOf(shard);
+			const exclusive: typeof database.exclusive = async (work, options) => {
+				await overtaking;
+				locks.most = Math.max(locks.most, ++locks.held);
+				return database.exclusive(work, options).finally(() => locks.held--);
+			};
+			return new Proxy(database, {
+				get(_, name) {
+					const member = name === 'exclusive' ? exclusive : Reflect.get(database, name);
+					return typeof member === 'function' ? member.bind(database) : member;
+				},
+			});
+		},
+	};
+	assert.equal(await moveTenant(late, 'acme', 2), 1);
+	assert.equal(locks.most, 1);
+});
+
 test('a schedule serves a moving tenant once for each of its times', { skip }, async () => {
 	await using shards = new Shards(2);
 	const interest = bank({ interestEveryMs: 1_000 });

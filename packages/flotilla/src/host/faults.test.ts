@@ -9,7 +9,7 @@ test('the real world has no fault points: nothing there fails on purpose', () =>
 
 test('every fault is named after what it strikes, and described by a sentence', () => {
 	for (const [name, text] of Object.entries(faults)) {
-		assert.match(name, /^(?:network|discovery|process|disk|clock|database|point)\.[a-z-]+$/);
+		assert.match(name, /^(?:network|discovery|process|disk|clock|database|shard|point)\.[a-z-]+$/);
 		assert.match(text, /^[A-Z].*\.$/);
 	}
 });

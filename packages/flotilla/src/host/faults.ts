@@ -42,6 +42,11 @@ export const faults = {
 	'database.crash': 'A database machine stops and comes back with what was committed.',
 	'database.rewind':
 		'A database machine goes back to an earlier state, as in a failover to an asynchronous standby. Strikes only when it is asked for by its name.',
+	'shard.move': 'An operator moves a tenant to another shard, so that callers have stale routes.',
+	'shard.mover-crash':
+		'The command of a move ends in any step. It is run again, or the move is aborted.',
+	'shard.rival-mover':
+		'The command of a move stalls, while a second one finishes or aborts it and moves the tenant again.',
 	'point.reply-lost': 'A callee commits, and its connection breaks before the response is sent.',
 	'point.delivery-repeated': 'An event is delivered again although its subscriber has seen it.',
 	'point.delivery-late': 'An event is delivered late, so that events with other keys overtake it.',

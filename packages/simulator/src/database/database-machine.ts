@@ -39,6 +39,8 @@ export interface DatabaseMachineOptions {
 	readonly network: SimulatedNetwork;
 	/** The service that owns the database. */
 	readonly service: string;
+	/** The name of its shard. Default: that of the service. */
+	readonly shardName?: string;
 	readonly openEngine: (surroundings: EngineSurroundings) => DatabaseEngine;
 	/** Whether statements and commits take no time, as in an embedded database. Default: `false`. */
 	readonly isInstant?: boolean;
@@ -107,14 +109,14 @@ export class DatabaseMachine {
 	#committing: readonly SqlStatement[] = [];
 
 	constructor(options: DatabaseMachineOptions) {
-		const { kernel, service } = options;
-		this.name = databaseMachineName(service);
+		const { kernel, service, shardName = service } = options;
+		this.name = databaseMachineName(shardName);
 		this.#options = options;
 		this.#scope = faultScope(this.name);
 		this.#atCommit = faultScope(`${this.name} at COMMIT`);
 		this.#engine = options.openEngine({
 			service,
-			random: kernel.chance.stream(`database of ${service}`),
+			random: kernel.chance.stream(`database of ${shardName}`),
 			wallMs: () => this.#process?.wallMs() ?? 0,
 		});
 		this.#start();

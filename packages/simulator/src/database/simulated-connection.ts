@@ -45,8 +45,8 @@ export class SimulatedConnection implements ServerConnection {
 		database: string,
 		network: SimulatedNetwork,
 		process: SimulatedProcess,
+		host: string = databaseMachineName(database),
 	): Promise<SimulatedConnection> {
-		const host = databaseMachineName(database);
 		try {
 			const channel = await network.openChannel(process, { host, port: DATABASE_PORT });
 			return new SimulatedConnection(database, channel);

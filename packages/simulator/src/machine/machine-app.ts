@@ -24,6 +24,8 @@ export interface MachineApp {
 	readonly isStateless: boolean;
 	/** Present if the process is a member of a group. */
 	readonly group: ReplicatedOptions | undefined;
+	/** Present if the process serves one of several shards. */
+	readonly shardsWith: ((engine: OwnEngine) => Pick<RunOptions, 'shard' | 'shards'>) | undefined;
 	readonly transport: NonNullable<RunOptions['transport']>;
 	readonly load: LoadOptions;
 	/** Wraps the handlers of the app for monitoring. */
@@ -63,10 +65,22 @@ export async function start(app: MachineApp): Promise<Fleet> {
 		rerunTransactions: app.rerunTransactions,
 		...(isStateless && { databases: host.databases }),
 		...(databases && { databases: watchedGroup(databases, app.watchDatabases) }),
+		...app.shardsWith?.(engine),
 		...(serve !== undefined && { serve }),
 		...(settings !== undefined && { settings }),
 		...(limits !== undefined && { limits }),
 	});
+}
+
+/** Loads the modules of a process that moves tenants. */
+export async function loadMover(
+	load: LoadOptions,
+): Promise<OwnEngine & typeof import('flotilla/internal/shards')> {
+	const incarnation = ++lastIncarnation;
+	const modules = {};
+	for (const url of [engineUrl, internalUrl, shardsUrl])
+		Object.assign(modules, await loadIncarnation(url, incarnation, load));
+	return modules as never;
 }
 
 function watchedGroup(group: Replicated, watch: MachineApp['watchDatabases']): Replicated {
@@ -83,6 +97,7 @@ function watchedGroup(group: Replicated, watch: MachineApp['watchDatabases']): R
 const runUrl = import.meta.resolve('flotilla/run');
 const replicationUrl = import.meta.resolve('flotilla/replication');
 const engineUrl = import.meta.resolve('flotilla/engine');
+const shardsUrl = import.meta.resolve('flotilla/internal/shards');
 const internalUrl = import.meta.resolve('flotilla/internal');
 
 /** Loads an app to read its list of services, without running it. */

@@ -6,7 +6,9 @@ export type Role =
 	/** Runs instances of services, or any other workload under test. */
 	| 'instance'
 	/** Calls services for the scenario. */
-	| 'client';
+	| 'client'
+	/** Runs commands of an operator. */
+	| 'tool';
 
 /** A running workload in a process. */
 export interface RunningApp {

@@ -146,9 +146,29 @@ export interface World extends AdminConnection {
 	sometimes(name: string, happened?: boolean): void;
 
 	/**
-	 * Returns a function that reads the committed data of a service directly, without the network.
+	 * Returns a function that reads the committed data of a service directly, without the network. Each table of a sharded
+	 * service has the rows of all shards, and those of a moving tenant once.
+	 *
+	 * @param options.shard Reads only the database of this shard, as it is.
+	 * @throws {TypeError} The service has no such shard.
 	 */
-	rows(service: string): ReadRows;
+	rows(service: string, options?: { readonly shard?: number | undefined }): ReadRows;
+
+	/**
+	 * Moves a tenant of all sharded services as `flotilla shards move` does, or pins a new one. It runs on the machine `mover-1`,
+	 * and repeats the command after faults. The faults `shard.*` may move the tenant again at any time.
+	 *
+	 * @throws {TypeError} The run has only one shard, or not this one.
+	 * @throws {FlotillaError} `FLOTILLA_MOVE_REJECTED`: no retry could succeed. That service and later ones keep the tenant where it was.
+	 */
+	moveTenant(tenant: string, shard: number): Promise<void>;
+
+	/**
+	 * Returns the shard of a tenant in the map of a service; `undefined` if that has not seen it.
+	 *
+	 * @throws {TypeError} The service has only one shard.
+	 */
+	shardOf(service: string, tenant: string): number | undefined;
 
 	/**
 	 * Returns the work of the fleet since the start of the run. Compare two times to find wasted
@@ -160,7 +180,7 @@ export interface World extends AdminConnection {
 	healed(): Promise<void>;
 
 	/**
-	 * Returns the machines that run instances of a service: `orders-1`, `orders-2`.
+	 * Returns the machines that run instances of a service: `orders-1`, `orders-2`, and for a second shard `orders.shard2-1`.
 	 *
 	 * @throws {TypeError} The app has no such service.
 	 */

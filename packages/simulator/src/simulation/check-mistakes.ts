@@ -39,17 +39,17 @@ export function requireTemplate(template: unknown): void {
 	if (Array.isArray(template)) return;
 	const problem = "'rows' was called as a function.";
 	const remedy = 'Use it as a tagged template, without parentheses: rows`select …`.';
-	reject(problem, remedy);
+	rejectCheck(problem, remedy);
 }
 
 /** @throws {TypeError} The query is empty, or SQLite would silently bind `null` to one of its parameters. */
 export function requireComplete({ strings }: SqlStatement, dialect: Dialect): void {
 	if (parsedSql(strings).tokens.length === 0)
-		reject('The query is empty.', 'Select the offending rows.');
+		rejectCheck('The query is empty.', 'Select the offending rows.');
 	const parameter = dialect === 'sqlite' ? firstParameterOf(strings.join(' 0 ')) : undefined;
 	if (parameter === undefined) return;
 	const remedy = 'Write the value into the query, or into the placeholder of a template of `rows`.';
-	reject(`The parameter ${parameter} has no value.`, remedy);
+	rejectCheck(`The parameter ${parameter} has no value.`, remedy);
 }
 
 /**
@@ -64,7 +64,7 @@ export function rejectingCamelCase(rows: readonly SqlRow[]): readonly SqlRow[] {
 		const accessor: PropertyDescriptor = {
 			configurable: true,
 			get: () =>
-				reject(
+				rejectCheck(
 					`The row has no column '${name}'.`,
 					`A check gets the names of the database: write '${column}'.`,
 				),
@@ -77,7 +77,8 @@ export function rejectingCamelCase(rows: readonly SqlRow[]): readonly SqlRow[] {
 	return rows;
 }
 
-function reject(problem: string, remedy: string): never {
+/** Throws an error that counts as a mistake of the check. */
+export function rejectCheck(problem: string, remedy: string): never {
 	const error = new TypeError(`${problem} ${remedy}`);
 	mistakes.set(error, { problem, remedy, site: captureCallSite() });
 	throw error;

@@ -73,7 +73,10 @@ export class Observer {
 	readonly #evaluations = new Map<string, Evaluation>();
 	/** By the name of the check, for its last evaluation that has ended. */
 	readonly #mistakes = new Map<string, Required<CheckMistake> | undefined>();
-	readonly #warnings = new Map<string, { readonly failure: Failure; readonly run: HandlerRun }>();
+	readonly #warnings = new Map<
+		string,
+		{ readonly failure: Failure; readonly run: HandlerRun | undefined }
+	>();
 	/** Those of the first failure. */
 	#clues: Omit<Clues, 'message'> | undefined;
 	/** Where it was thrown, if that was outside of a handler. */
@@ -193,7 +196,7 @@ export class Observer {
 	}
 
 	/** Only the first warning of each name counts. */
-	warn(name: string, message: string, run: HandlerRun): void {
+	warn(name: string, message: string, run?: HandlerRun): void {
 		const failure: Failure = { kind: 'warning', name, message, atMs: this.#parts.kernel.nowMs };
 		if (!this.#warnings.has(name)) this.#warnings.set(name, { failure, run });
 	}
@@ -255,7 +258,7 @@ export class Observer {
 			})),
 			...warned.map(({ failure, run }) => ({
 				failure,
-				causes: causesOfSuspicion({ runs: [run], atMs: failure.atMs }, recording),
+				causes: causesOfSuspicion({ runs: run ? [run] : [], atMs: failure.atMs }, recording),
 			})),
 			...reported.map((suspicion, index) => ({
 				failure: found[index] as Failure,

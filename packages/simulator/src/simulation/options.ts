@@ -19,6 +19,11 @@ export interface SimulateOptions {
 	 */
 	readonly instances?: number | Readonly<Record<string, number>> | 'one process';
 	/**
+	 * The number of shards of each service that is `sharded`, 1 to 8. Each has its own database server and `instances`.
+	 * Default: 2, but 1 in `'one process'` and `from` a snapshot, which allow no more.
+	 */
+	readonly shards?: number;
+	/**
 	 * Runs the app on `replicated()` databases, by Raft for `true`. `instances` is then 3 (the default), 5 or 7 machines
 	 * `APP-1`, … that each run all services. With numbers by name, each service has its own group.
 	 */
@@ -104,6 +109,7 @@ export interface SimulateOptions {
 export const defaults = {
 	instances: 2,
 	members: 3,
+	shards: 2,
 	clients: 2,
 	rerunTransactions: 0.05,
 	faults: 'all',
@@ -114,10 +120,12 @@ export const defaults = {
 
 const INSTANCES_MAX = 500;
 const CLIENTS_MAX = 16;
+const SHARDS_MAX = 8;
 
 const NAMES: Readonly<Record<keyof SimulateOptions, true>> = {
 	seed: true,
 	instances: true,
+	shards: true,
 	replicated: true,
 	engine: true,
 	registry: true,
@@ -192,6 +200,7 @@ export function checkOptions(options: SimulateOptions): void {
 		throw new TypeError(`'rerunTransactions' is ${share}, not a number from 0 to 1.`);
 	whole('seed', seed, 0, Number.MAX_SAFE_INTEGER);
 	whole('clients', clients, 1, CLIENTS_MAX);
+	whole('shards', options.shards ?? 1, 1, SHARDS_MAX);
 	whole('forMs', forMs, 0, 86_400_000);
 	whole('settleMs', settleMs, 0, 86_400_000);
 	whole('entries', entries, 0, 1_000_000);

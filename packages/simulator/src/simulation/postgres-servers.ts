@@ -2,9 +2,11 @@ import type { App } from 'flotilla';
 import type { DatabaseDeclaration } from 'flotilla/engine';
 import { schemaOf } from 'flotilla/internal';
 import type { PostgresServer } from '../database/postgres-engine.ts';
+import { shardName } from '../machine/shard-names.ts';
 import type { SimulateOptions } from './options.ts';
+import { shardLayoutOf } from './shard-layout.ts';
 
-/** The server of each service that runs on PostgreSQL, by its name. */
+/** The server of each service that runs on PostgreSQL, by the name of its shard. */
 export type PostgresServers = ReadonlyMap<string, PostgresServer>;
 
 /**
@@ -16,9 +18,10 @@ export type PostgresServers = ReadonlyMap<string, PostgresServer>;
  */
 export async function borrowServers(
 	versions: readonly [App, ...App[]],
-	{ replicated, engine }: SimulateOptions,
+	options: SimulateOptions,
 	loans: DisposableStack,
 ): Promise<PostgresServers> {
+	const { replicated, engine } = options;
 	if (engine === 'postgres' && hasOnlySqlite(versions)) {
 		throw new TypeError(
 			"'engine' is 'postgres', but no service would run on it: all with a database declare the dialect 'sqlite'. Leave out that option.",
@@ -40,11 +43,13 @@ export async function borrowServers(
 			isChosen ? "The engine is 'postgres'" : `'${name}' declares the dialect 'postgres'`,
 		);
 		const extensions = declarations.flatMap(({ extensions = [] }) => extensions);
-		const { server } = loans.use(await borrowPostgres(name, extensions));
 		const searchPath = declarations.flatMap(({ searchPath = [] }) => searchPath);
 		const declaration: DatabaseDeclaration =
 			schema === undefined ? {} : { dialect: 'postgres', schema, searchPath };
-		servers.set(name, { server, declaration });
+		for (const shard of shardLayoutOf(versions, options).shardsOf(name)) {
+			const { server } = loans.use(await borrowPostgres(name, extensions));
+			servers.set(shardName(name, shard), { server, declaration });
+		}
 	}
 	return servers;
 }

@@ -18,6 +18,7 @@ import {
 import { borrowServers } from './postgres-servers.ts';
 import type { Report } from './report.ts';
 import { versionsOf } from './rollout.ts';
+import { shardLayoutOf } from './shard-layout.ts';
 import { SimulatedWorld } from './simulated-world.ts';
 import { referenceOptionsOf } from './single-process.ts';
 import { startingPointOf } from './starting-point.ts';
@@ -36,6 +37,7 @@ export async function runOnce(
 	const [inspected] = versions;
 	checkInstances(inspected, options);
 	checkFocus(inspected, options);
+	const layout = shardLayoutOf(versions, options);
 	using loans = new DisposableStack();
 	const startingPoint = await startingPointOf(versions, options);
 	const postgres = startingPoint?.servers ?? (await borrowServers(versions, options, loans));
@@ -54,6 +56,7 @@ export async function runOnce(
 		options,
 		hasInstances: chosen.instances !== 'one process' && chosen.instances !== 1,
 		scenario,
+		layout,
 		postgres,
 		startingPoint,
 	});

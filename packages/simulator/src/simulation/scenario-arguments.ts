@@ -21,3 +21,9 @@ export function requireArgument(
 export function requireMachineLists(method: string, ...lists: readonly unknown[]): void {
 	for (const list of lists) requireArgument(method, 'lists of machines', list, Array.isArray(list));
 }
+
+/** @throws {TypeError} The shard is none of those. */
+export function requireShard(shard: number, all: readonly number[]): void {
+	if (!all.includes(shard))
+		throw new TypeError(`There is no shard ${shard}. There are: ${all.join(', ')}.`);
+}

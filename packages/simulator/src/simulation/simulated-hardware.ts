@@ -14,6 +14,7 @@ import { defaultLimits } from 'flotilla/internal';
 import { cryptographyOf } from '../cryptography/simulated-cryptography.ts';
 import { Copies } from '../database/copies.ts';
 import { DatabaseMachine } from '../database/database-machine.ts';
+import { databaseMachineName } from '../database/database-protocol.ts';
 import { EmbeddedStorage, type OwnEngine } from '../database/embedded-storage.ts';
 import { PostgresEngine } from '../database/postgres-engine.ts';
 import { SimulatedConnection } from '../database/simulated-connection.ts';
@@ -26,6 +27,7 @@ import { faultPointsOf } from '../machine/host.ts';
 import type { LogBook } from '../machine/logs.ts';
 import type { Role } from '../machine/machine.ts';
 import { DATA_DIRECTORY } from '../machine/machine-app.ts';
+import { HOME_SHARD, shardName } from '../machine/shard-names.ts';
 import type { SimulatedNetwork } from '../network/simulated-network.ts';
 import { recordedDatabases } from '../recording/recorded-database.ts';
 import type { Recording } from '../recording/recording.ts';
@@ -64,6 +66,7 @@ export class SimulatedHardware {
 	/** See `FaultPoints.beforeDelivery`. A run of the oracles sets it. */
 	beforeDelivery: FaultPoints['beforeDelivery'];
 	readonly #options: SimulatedHardwareOptions;
+	/** By the name of the shard. */
 	readonly #servers = new Map<string, DatabaseMachine>();
 	readonly #storages = new Map<string, EmbeddedStorage>();
 	readonly #disks = new Map<string, SimulatedDisk>();
@@ -115,8 +118,7 @@ export class SimulatedHardware {
 	}
 
 	#databasesOf(process: SimulatedProcess, role: Role, engine: OwnEngine): Host['databases'] {
-		const onServer: Databases['open'] = (name, options) =>
-			this.#connect(name, options, { process, engine });
+		const { open: onServer } = this.serversOf(HOME_SHARD, process, engine);
 		if (!this.#options.embedded || role !== 'instance') return { open: onServer };
 		const embedded = this.#storage(process.machine).databasesOf(process, engine);
 		return {
@@ -125,17 +127,27 @@ export class SimulatedHardware {
 		};
 	}
 
+	/** The database servers of one shard, for a process. */
+	serversOf(shard: number, process: SimulatedProcess, engine: OwnEngine): Databases {
+		return { open: (name, options) => this.#connect(name, options, { process, engine, shard }) };
+	}
+
 	/** Opens a database on a separate machine, with the real client of database servers. */
 	#connect(
 		name: string,
 		{ declaration, rerunShare = 0, limits = defaultLimits }: OpenDatabaseOptions,
-		{ process, engine }: { readonly process: SimulatedProcess; readonly engine: OwnEngine },
+		{
+			process,
+			engine,
+			shard,
+		}: { readonly process: SimulatedProcess; readonly engine: OwnEngine; readonly shard: number },
 	): Promise<Database> {
 		const { kernel, network } = this.#options;
 		const dialect = this.dialectOf(name);
 		const connect = async (): Promise<SimulatedConnection> => {
-			const connection = await SimulatedConnection.open(name, network, process);
-			connection.serverRun = this.#servers.get(name)?.serverRun;
+			const host = databaseMachineName(shardName(name, shard));
+			const connection = await SimulatedConnection.open(name, network, process, host);
+			connection.serverRun = this.serverOf(name, shard)?.serverRun;
 			return connection;
 		};
 		return engine.ServerDatabase.open({
@@ -159,15 +171,17 @@ export class SimulatedHardware {
 	}
 
 	/** Adds the database of a service. Returns its machine, unless it is embedded. */
-	addDatabase(service: string): DatabaseMachine | undefined {
+	addDatabase(service: string, shard: number): DatabaseMachine | undefined {
 		const { kernel, network, embedded, postgres, restored, recording } = this.#options;
 		this.#services.add(service);
 		if (embedded && !postgres.has(service)) return undefined;
-		const ofPostgres = postgres.get(service);
+		const name = shardName(service, shard);
+		const ofPostgres = postgres.get(name);
 		const server = new DatabaseMachine({
 			kernel,
 			network,
 			service,
+			shardName: name,
 			isInstant: this.#options.hasInstantServers,
 			openEngine: (surroundings) =>
 				ofPostgres === undefined
@@ -175,7 +189,7 @@ export class SimulatedHardware {
 					: new PostgresEngine(ofPostgres, surroundings),
 			onStatement: (statement, changes) => recording.serverRan(statement, changes),
 		});
-		this.#servers.set(service, server);
+		this.#servers.set(name, server);
 		server.onCommit((statements) => recording.serverCommitted(statements));
 		return server;
 	}
@@ -188,16 +202,16 @@ export class SimulatedHardware {
 		}
 	}
 
-	onCommit(service: string, listener: () => void): void {
-		const server = this.#servers.get(service);
+	onCommit(service: string, shard: number, listener: () => void): void {
+		const server = this.serverOf(service, shard);
 		if (server !== undefined) server.onCommit(listener);
 		else if (this.#options.replicated) this.copiesOf(service).onCommit(listener);
 		else for (const storage of this.#embedded(service)) storage.onCommit(service, listener);
 	}
 
 	/** @throws {TypeError} The service has no database. */
-	rows(service: string, statement: SqlStatement): readonly SqlRow[] {
-		const server = this.#servers.get(service);
+	rows(service: string, statement: SqlStatement, shard: number = HOME_SHARD): readonly SqlRow[] {
+		const server = this.serverOf(service, shard);
 		if (server !== undefined) return server.rows(statement);
 		const sql = statement.strings.join('?');
 		const values = statement.values as readonly SqliteValue[];
@@ -212,8 +226,8 @@ export class SimulatedHardware {
 	}
 
 	/** Returns the machine of a database, unless it is embedded. */
-	serverOf(service: string): DatabaseMachine | undefined {
-		return this.#servers.get(service);
+	serverOf(service: string, shard: number = HOME_SHARD): DatabaseMachine | undefined {
+		return this.#servers.get(shardName(service, shard));
 	}
 
 	embeddedFile(machine: string, service: string): SimulatedSqlite {

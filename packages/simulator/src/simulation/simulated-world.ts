@@ -24,6 +24,7 @@ import type { Role } from '../machine/machine.ts';
 import { start } from '../machine/machine-app.ts';
 import { formerInstance, registryViewOf } from '../machine/registry-view.ts';
 import { addResourceDouble } from '../machine/resource-doubles.ts';
+import { shardName } from '../machine/shard-names.ts';
 import { SimulatedBroker } from '../machine/simulated-broker.ts';
 import {
 	apiOf,
@@ -64,8 +65,10 @@ import { readRows } from './read-rows.ts';
 import type { Report } from './report.ts';
 import { rollOut } from './rollout.ts';
 import { RunPhases } from './run-phases.ts';
-import { requireArgument, requireMachineLists } from './scenario-arguments.ts';
+import { requireArgument, requireMachineLists, requireShard } from './scenario-arguments.ts';
+import type { ShardLayout } from './shard-layout.ts';
 import { SimulatedHardware } from './simulated-hardware.ts';
+import { SimulatedShards } from './simulated-shards.ts';
 import { SingleProcess } from './single-process.ts';
 import type { StartingPoint } from './starting-point.ts';
 
@@ -81,6 +84,7 @@ export interface WorldParts {
 	/** Whether the simulation has asked for several instances, even if a run of the oracles has only one. */
 	readonly hasInstances: boolean;
 	readonly scenario: Scenario;
+	readonly layout: ShardLayout;
 	readonly postgres: PostgresServers;
 	/** Absent if the databases start empty. */
 	readonly startingPoint: StartingPoint | undefined;
@@ -132,6 +136,8 @@ export class SimulatedWorld implements World {
 	readonly #fleets = new Map<string, Fleet>();
 	readonly #log: LogBook;
 	readonly #nemesis: Nemesis;
+	/** Present if the run has several shards. */
+	#shards: SimulatedShards | undefined;
 	readonly #monitor: CallMonitor;
 	readonly #observer: Observer;
 	/** Present once a generated workload has begun. */
@@ -192,7 +198,9 @@ export class SimulatedWorld implements World {
 		this.#monitor.hasEarlierResponses = parts.startingPoint !== undefined;
 		this.#newEvents = new NewEvents(parts.app);
 		const rows = (service: string, statement: SqlStatement) =>
-			this.#hardware.rows(service, statement);
+			parts.layout
+				.shardsOf(service)
+				.flatMap((shard) => this.#hardware.rows(service, statement, shard));
 		const appUrlOf = (machine: string) => this.#urlFor(machine);
 		const appUrls = [parts.urls.old, parts.urls.new];
 		this.#observer = new Observer({ kernel, app: parts.app, options, appUrls, appUrlOf, rows });
@@ -236,14 +244,16 @@ export class SimulatedWorld implements World {
 
 	/** Adds the machines and schedules the run. */
 	start(): void {
-		const { app, options } = this.#parts;
+		const { app, options, layout } = this.#parts;
 		const databases = app.services
 			.filter(({ migrations }) => migrations !== undefined)
 			.map(({ contract }) => contract.name);
 		if (options.registry === 'database') databases.push('flotilla-registry');
 		for (const name of databases) {
-			const server = this.#hardware.addDatabase(name);
-			if (server !== undefined) this.#machines.addServer(server);
+			for (const shard of layout.shardsOf(name)) {
+				const server = this.#hardware.addDatabase(name, shard);
+				if (server !== undefined) this.#machines.addServer(server);
+			}
 			if (!options.replicated) continue;
 			this.eventually(`all copies of ${name} are equal`, () =>
 				this.#hardware.copiesOf(name).checkEqual(),
@@ -258,6 +268,15 @@ export class SimulatedWorld implements World {
 			const name = `client-${number}`;
 			this.#clients.push(name);
 			this.#addMachine(name, 'client', []);
+		}
+		if (layout.spread.length > 0) {
+			this.#shards = new SimulatedShards({
+				...this.#parts,
+				world: this,
+				machines: this.#machines,
+				hardware: this.#hardware,
+				observer: this.#observer,
+			});
 		}
 		this.#phases.start();
 	}
@@ -319,6 +338,7 @@ export class SimulatedWorld implements World {
 				: (options.rerunTransactions ?? defaults.rerunTransactions),
 			isStateless: role === 'client' || options.instances !== 'one process',
 			group: options.replicated && role === 'instance' ? this.#groupOf(machine, serve) : undefined,
+			shardsWith: this.#shards?.optionsOf(process),
 			hostWith: (engine) => {
 				const host = this.#hardware.hostOf(process, role, engine);
 				return single?.watched(host) ?? host;
@@ -484,6 +504,7 @@ export class SimulatedWorld implements World {
 			settleMs: options.settleMs ?? defaults.settleMs,
 			usesTenants: () => usesTenants(app, observer.recording.sources),
 			isHealed: () => this.#phases.isHealed,
+			isMoving: () => this.#shards?.movers.isIdle === false,
 			hadFaults: (untilMs = Infinity) =>
 				this.#isDisturbed || this.#kernel.faults.records.some(({ atMs }) => atMs <= untilMs),
 			checkIdle: () => this.#phases.untilChecksPass(this.#idleChecks, 'all work had drained'),
@@ -539,6 +560,8 @@ export class SimulatedWorld implements World {
 			aimed.committed(transaction);
 			running.committed(transaction);
 		};
+		const shards = this.#shards;
+		if (shards !== undefined) await this.#inFlight(() => shards.spread(workload.principals));
 		await this.#inFlight(() => running.run());
 	}
 
@@ -650,7 +673,8 @@ export class SimulatedWorld implements World {
 			observer.explain({ transactions: observer.committing(service) });
 			this.fail('always', name, wrong);
 		};
-		this.#hardware.onCommit(service, verify);
+		for (const shard of this.#parts.layout.shardsOf(service))
+			this.#hardware.onCommit(service, shard, verify);
 		this.#unchecked.add(verify);
 	}
 
@@ -690,12 +714,38 @@ export class SimulatedWorld implements World {
 		};
 	}
 
-	rows(service: string): ReadRows {
-		const owner = this.#parts.app.services.find(({ contract }) => contract.name === service);
+	rows(service: string, options: { readonly shard?: number | undefined } = {}): ReadRows {
+		rejectUnknownOptions('rows', options, { shard: true });
+		const { app, layout } = this.#parts;
+		const { shard } = options;
+		const owner = app.services.find(({ contract }) => contract.name === service);
+		if (shard !== undefined) requireShard(shard, layout.shardsOf(service));
+		const query =
+			(shard === undefined ? this.#shards?.merged(service) : undefined) ??
+			((statement: SqlStatement) => this.#hardware.rows(service, statement, shard));
 		return readRows(
 			this.#hardware.dialectOf(service),
-			(statement) => notingInvalidSql(owner, () => this.#hardware.rows(service, statement)),
+			(statement) => notingInvalidSql(owner, () => query(statement)),
 			(statement, rows) => this.#observer.evidence.read({ service, statement, rows }),
+		);
+	}
+
+	async moveTenant(tenant: string, shard: number): Promise<void> {
+		requireArgument('moveTenant', 'a tenant', tenant, typeof tenant === 'string');
+		const { movers } = this.#requireShards();
+		requireShard(shard, this.#parts.layout.numbers);
+		this.#isDisturbed = true;
+		await this.#inFlight(() => movers.move(tenant, shard));
+	}
+
+	shardOf(service: string, tenant: string): number | undefined {
+		return this.#requireShards().placements(service).get(tenant);
+	}
+
+	#requireShards(): SimulatedShards {
+		if (this.#shards !== undefined) return this.#shards;
+		throw new TypeError(
+			'This run has only one shard. It needs a service with `sharded`, several processes, and no snapshot. The oracles always run in one process.',
 		);
 	}
 
@@ -723,7 +773,7 @@ export class SimulatedWorld implements World {
 
 	/** Returns all machines and the services that each runs; `undefined` for all services. */
 	#places(): readonly (readonly [name: string, serve: readonly string[] | undefined])[] {
-		const { app, options } = this.#parts;
+		const { app, options, layout } = this.#parts;
 		const usual = options.replicated ? defaults.members : defaults.instances;
 		const { instances = usual } = options;
 		if (instances === 'one process') return [[`${app.name}-1`, undefined]];
@@ -736,7 +786,14 @@ export class SimulatedWorld implements World {
 		return app.services.flatMap(({ contract: { name } }) => {
 			const own = typeof instances === 'number' ? instances : instances[name];
 			const count = own ?? usual;
-			return Array.from({ length: count }, (_, index) => [`${name}-${index + 1}`, [name]] as const);
+			return layout
+				.shardsOf(name)
+				.flatMap((shard) =>
+					Array.from(
+						{ length: count },
+						(_, index) => [`${shardName(name, shard)}-${index + 1}`, [name]] as const,
+					),
+				);
 		});
 	}
 
@@ -759,11 +816,12 @@ export class SimulatedWorld implements World {
 			breakThings: () => {
 				this.#doubles.scenarioBegins();
 				this.#nemesis.start();
+				this.#shards?.movers.planMoves();
 				this.#planUpgrade();
 			},
 			heal: () => this.#heal(),
 			runScenario: () => this.#runScenario(),
-			lastRejection: () => this.#lastRejection,
+			lastRejection: () => this.#lastRejection ?? this.#shards?.movers.lastError,
 			framesOfCall: (error) => framesOf(this.#monitor.siteOf(error)),
 			attribute: (failure, frames) => this.#observer.attribute(failure, frames),
 			livenessChecks: this.#livenessChecks,

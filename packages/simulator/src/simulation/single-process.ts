@@ -40,7 +40,7 @@ const POSTGRES_EVENT_WEIGHT = 2;
 
 /** Returns the options of a run for the oracles: the app in one process, and no faults but those of the schedules. */
 export function referenceOptionsOf(options: SimulateOptions): SimulateOptions {
-	const { replicated, registry, engine, rollout, only, calls, focus, ...others } = options;
+	const { shards, replicated, registry, engine, rollout, only, calls, focus, ...others } = options;
 	const entries = Math.max(options.entries ?? 0, options.oracles === 'search' ? 0 : 1);
 	const quiet = { faults: 'none', rerunTransactions: 0, warnings: false } as const;
 	return { ...others, ...quiet, entries, instances: 'one process' };

@@ -2,6 +2,7 @@ import { databaseMachineName } from '../database/database-protocol.ts';
 import { faultScope } from '../kernel/fault-decisions.ts';
 import type { Kernel } from '../kernel/kernel.ts';
 import type { FleetOfMachines } from '../machine/fleet-of-machines.ts';
+import { shardName, shardOfMachine } from '../machine/shard-names.ts';
 import {
 	type Action,
 	dueMsOf,
@@ -110,7 +111,8 @@ export class AimedFaults {
 			return;
 		}
 		// The outcome belongs to the service that has enqueued the job.
-		const database = databaseMachineName((moment === 'end' ? run.cause.run : run).service);
+		const { service, machine } = moment === 'end' ? run.cause.run : run;
+		const database = databaseMachineName(shardName(service, shardOfMachine(machine)));
 		if (!machines.databases.includes(database) || !machines.running(database)) return;
 		if (!this.#strikesJob(run, fault, `the database machine ${database} stops`)) return;
 		this.#strike(OUTAGE_MS, () => {

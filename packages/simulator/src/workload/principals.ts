@@ -6,7 +6,7 @@ import type { Entity } from './entity.ts';
 import type { StoredEntities } from './inputs/stored-entities.ts';
 
 const SUBJECTS = ['ada', 'grace', 'edsger'];
-const TENANTS = ['tenant-1', 'tenant-2'] as const;
+export const TENANTS = ['tenant-1', 'tenant-2'] as const;
 /** Most calls stay in one tenant, because only those collide. */
 const FIRST_TENANT_SHARE = 0.88;
 /** The share of a command's calls for the subject that `Permissions` has learned. */

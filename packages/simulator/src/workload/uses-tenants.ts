@@ -21,6 +21,7 @@ const PASSES_PRINCIPAL = new RegExp(
  * tenants: without them, a leak would go unnoticed. `needsMadeUpTenants` drops the warnings that a wrong guess causes.
  */
 export function usesTenants(app: App, sources: Sources): boolean {
+	if (app.services.some(({ sharded }) => sharded !== undefined)) return true;
 	// A file that is imported later cannot be searched.
 	if (sources.has(CURRENT_TENANT) || importsFileLater(sources)) return true;
 	return sources.has(NAMES_TENANT) && (!hasTenantField(app) || sources.has(PASSES_PRINCIPAL));

@@ -30,6 +30,8 @@ export interface WorkloadWorld {
 	/** Returns an idempotency key that no workload of the run has used. */
 	nextKey(): string;
 	isHealed(): boolean;
+	/** Whether a tenant is moving between shards. */
+	isMoving(): boolean;
 	/** Whether a fault has struck so far, or by a virtual time. Those of the scenario and updates count at any time. */
 	hadFaults(untilMs?: number): boolean;
 	/** Waits until the checks of `world.whenIdle` hold, and fails the run if they do not. */

@@ -13,6 +13,9 @@ interface Sender {
 	readonly run?: { readonly name: string } | undefined;
 }
 
+/** In a sharded service, a trigger of the platform reads these tables at each write. */
+const GATES = ['flotilla_tenants', 'flotilla_gates'];
+
 /** Asks the databases of a run which tables each statement of the app reads and writes, and keeps what they say about those. */
 export class TableTraits {
 	/** The hardware of the run replaces it. */
@@ -51,6 +54,7 @@ export class TableTraits {
 		const used = [...uses.written, ...uses.read]
 			// The write of a trigger or a foreign key is no reason to doubt which rows the parameters name.
 			.filter((table) => nameOf(table) === target || uses.read.includes(table))
+			.filter((table) => !GATES.includes(nameOf(table)))
 			.toSorted((left, right) => placeOf(left) - placeOf(right));
 		const known = [...new Set(used.map((table) => this.#know(sender.service, table)))];
 		const tables = [...new Set(used.map(nameOf))];

@@ -62,6 +62,8 @@ export async function backlogOf(host: WorkloadWorld): Promise<Backlog> {
 			return [];
 		}
 	};
+	// The jobs and sagas of a moving tenant are in no queue.
+	if (host.isMoving()) add('a tenant is moving between shards');
 	const [readers, jobs, sagas, prepared, projections] = await Promise.all([
 		list((options) => adminClient(EventsAdmin, world).readers({}, options)),
 		list((options) => adminClient(JobsAdmin, world).list({}, options)),

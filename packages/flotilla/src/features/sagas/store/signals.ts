@@ -6,6 +6,7 @@ import { sagaLimits } from '../limits.ts';
 import type { BegunSaga } from '../model/stored-saga.ts';
 import type { WaitInputs } from '../model/waits.ts';
 import { expectedSaga } from './insert.ts';
+import { lostSaga } from './rows.ts';
 
 /** A signal as its sender gives it. */
 export interface NewSignal {
@@ -81,12 +82,14 @@ export async function readOutside(
 	const saga = await session.query(sql`
 		select ${now} as now, signals from flotilla_sagas where id = ${id}`);
 	const [row] = saga.rows;
+	// Its tenant is moving to another shard.
+	if (row === undefined) throw lostSaga(id);
 	const { rows } = await session.query(sql`
 		select name, number, value, at_ms from flotilla_saga_signals
 		where saga = ${id} and number > ${after} order by number`);
 	return {
-		nowMs: Number(row?.now),
-		signalled: Number(row?.signals),
+		nowMs: Number(row.now),
+		signalled: Number(row.signals),
 		signals: rows.map(({ name, number, value, at_ms }) => ({
 			name: String(name),
 			number: Number(number),

@@ -111,6 +111,7 @@ export async function moveTenant(
 		if (clock.monotonicMs() > endMs)
 			reject(
 				`The job ${obstacle.schedule} of '${name}' works for a whole shard, and has not ended. Let it end, or discard it.`,
+				temporary,
 			);
 		await sleep(clock, 1_000 * random.next(), undefined);
 	}
@@ -127,6 +128,9 @@ export async function abortMove(
 	const move = await (await parts.databaseOf(homeShard)).snapshot(readMove);
 	return move && { ...move, hasArrived: await (await Mover.open(parts, move)).end() };
 }
+
+/** SQLite would check the foreign keys after each table. PostgreSQL ignores this option: see `copyRows`. */
+const inAnyOrder = { withoutForeignKeys: true };
 
 /** One of the two shards of a move. */
 interface Side {
@@ -180,7 +184,7 @@ class Mover {
 			const [problem] = problemsOfTables(all, this.#parts.service.sharded as Sharding);
 			if (problem !== undefined) reject(problem);
 			if (rows.tables.some(({ isGuarded }) => !isGuarded))
-				reject(`A table of '${name}' is new. Run \`flotilla migrate\` first.`);
+				reject(`A table of '${name}' is new. Run \`flotilla migrate\` first.`, temporary);
 			await database.exclusive((session) => handleAsCopies(session, rows));
 			const migrations = await database.snapshot(readMigrations);
 			shapes.push(
@@ -190,6 +194,7 @@ class Mover {
 		if (shapes[0] !== shapes[1])
 			reject(
 				`The shards ${source} and ${target} of '${name}' differ in their migrations or tables. Run \`flotilla migrate\` first.`,
+				temporary,
 			);
 		const reader = await this.#source.database.exclusive((session) =>
 			findFailedEvent(session, tenant, dialect),
@@ -197,6 +202,7 @@ class Mover {
 		if (reader !== undefined)
 			reject(
 				`An event of '${tenant}' from '${name}' has failed in '${reader}'. Retry or discard it with \`flotilla work\` first.`,
+				temporary,
 			);
 	}
 
@@ -243,7 +249,8 @@ class Mover {
 			advanceGate(session, gateOf(tenant), { state: 'closed', version }),
 		);
 		const state = await this.#state();
-		if (state === 'superseded') reject(`Another command has moved '${tenant}' in the meantime.`);
+		if (state === 'superseded')
+			reject(`Another command has moved '${tenant}' in the meantime.`, temporary);
 		const hasArrived = state === 'arrived';
 		if (hasArrived) {
 			this.#report('switch');
@@ -253,7 +260,7 @@ class Mover {
 		for (const database of [source, target]) database.notify('');
 		if (hasArrived) {
 			this.#report('clean');
-			await source.exclusive((session) => this.#clean(session));
+			await source.exclusive((session) => this.#clean(session), inAnyOrder);
 		}
 		this.#report('release');
 		for (const database of [source, target])
@@ -294,10 +301,15 @@ class Mover {
 			this.#copiedRows += rows;
 			this.#report('copy');
 		};
+		const { tenant, version } = this.#move;
 		// The target commits last: if the source has failed, nothing arrives.
-		return this.#target.database.exclusive((target) =>
-			this.#source.database.exclusive((source) => work({ source, target, copied })),
-		);
+		return this.#target.database.exclusive(async (target) => {
+			// A later move may take both locks in the opposite order, and no server would see that deadlock. None begins
+			// before this one has been decided, which needs the lock of the target.
+			const gate = await readGate(target, gateOf(tenant));
+			if (gate !== undefined && gate.version >= version) return;
+			await this.#source.database.exclusive((source) => work({ source, target, copied }));
+		}, inAnyOrder);
 	}
 
 	async #arrive(passage: Passage): Promise<void> {
@@ -366,9 +378,13 @@ function rejectUnlessSame(
 	if (move.tenant === tenant && move.target === target) return;
 	reject(
 		`The move of '${move.tenant}' to shard ${move.target} of '${service}' has not ended. Wait for it, run it again, or run \`flotilla shards abort\`.`,
+		temporary,
 	);
 }
 
-function reject(message: string): never {
-	throw new FlotillaError('FLOTILLA_MOVE_REJECTED', message);
+/** The details of a rejection whose reason may pass while the app runs. */
+const temporary = { isTemporary: true };
+
+function reject(message: string, details = {}): never {
+	throw new FlotillaError('FLOTILLA_MOVE_REJECTED', message, { details });
 }

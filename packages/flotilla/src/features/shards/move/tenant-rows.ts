@@ -41,11 +41,14 @@ export async function handleAsCopies(session: ScriptSession, rows: TenantRows): 
 		triggers.map((one) => `${one} on ${name}`),
 	);
 	const reject = (cause?: unknown): never => {
-		const message = `The trigger ${triggers[0]} would run for each row that moves. To switch it off, the role needs a right: GRANT SET ON PARAMETER session_replication_role.`;
+		const remedy =
+			rows.dialect === 'sqlite'
+				? 'SQLite cannot switch it off, so simulate moves on PostgreSQL.'
+				: 'To switch it off, the role needs a right: GRANT SET ON PARAMETER session_replication_role.';
+		const message = `The trigger ${triggers[0]} would run for each row that moves. ${remedy}`;
 		throw new FlotillaError('FLOTILLA_MOVE_REJECTED', message, { cause });
 	};
-	if (rows.dialect === 'sqlite')
-		return triggers.length > 0 ? reject() : session.script('pragma defer_foreign_keys = on');
+	if (rows.dialect === 'sqlite') return triggers.length > 0 ? reject() : undefined;
 	// A policy then fails a statement instead of hiding rows from it.
 	await session.script('set local row_security = off; set constraints all deferred');
 	if (triggers.length > 0)

@@ -53,6 +53,7 @@ function inPostgres(schema: string | undefined): Sql {
 		order by relname`;
 }
 
+/** The result of a subquery may lose its mark as JSON, and would become a string. */
 const inSqlite = sql`
 	select json_object(
 		'name', c.name,

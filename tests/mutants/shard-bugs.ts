@@ -9,7 +9,7 @@ export const shardBugs: readonly Mutant[] = [
 		name: 'shards: transaction does not pass the gate',
 		story: 'The triggers on the tables already reject the writes of a tenant that has left.',
 		file: `${directory}/runner/fence.ts`,
-		changes: [['for (const tenant of tenants) passGate(session, gateOf(tenant), dialect);', '']],
+		changes: [['passGate(session, gateOf(tenant), this.#database.dialect);', '']],
 		simulations,
 	},
 	{

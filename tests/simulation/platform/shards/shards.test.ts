@@ -40,7 +40,7 @@ test('a generated workload has its tenants on two shards, and moves them', async
 
 test('a write for a tenant of another shard is a finding', async () => {
 	const { failures } = await simulate(app, quiet, (world) =>
-		world.runWorkload({ exclude: ['accounts.loanState', 'accounts.approveFor'] }),
+		world.runWorkload({ exclude: ['accounts.loanState'] }),
 	);
 	assert.match(failures[0]?.name ?? '', /accounts@1\/depositFor threw FLOTILLA_CROSS_SHARD/);
 });

@@ -8,7 +8,7 @@ export const quiet: SimulateOptions = { seed: 1, instances: 1, faults: 'none' };
 
 /** Leaves out the operations that name another tenant. */
 export const sound: WorkloadOptions = {
-	exclude: ['accounts.depositFor', 'accounts.approveFor', 'accounts.loanState'],
+	exclude: ['accounts.depositFor', 'accounts.loanState'],
 	calls: 20,
 };
 

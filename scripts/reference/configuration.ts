@@ -26,6 +26,7 @@ import type {
 } from '@flotilla/gateway';
 import type { MeshPolicy } from '@flotilla/mesh';
 import type { App } from 'flotilla';
+import type { Databases } from 'flotilla/engine';
 import type { ContractsLock } from 'flotilla/internal';
 import type { Address, Registry, RunOptions, TlsOptions } from 'flotilla/run';
 import type { VerifierOfFleet } from './verifier-of-fleet.ts';

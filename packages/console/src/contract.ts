@@ -27,6 +27,7 @@ import { z } from 'zod';
 import { limits } from './limits.ts';
 
 const name = z.string().min(1).max(limits.nameLength);
+const shard = z.int().min(1).optional().describe('The shard of the item. Default: all.');
 const processName = name.describe('As `faults` names it.');
 
 /** The ways to break a process. */
@@ -50,7 +51,7 @@ export const AuditEntry = z.object({
 export type AuditEntry = z.infer<typeof AuditEntry>;
 
 const ofService = <Item extends z.ZodType>(item: Item) =>
-	item.and(z.object({ service: z.string() }));
+	item.and(z.object({ service: z.string(), shard: z.int().optional() }));
 
 /** A saga with its journal. Input and results are left out: they may be personal. */
 const SagaJournal = ofService(SagaSummary).and(
@@ -243,12 +244,14 @@ export const Console = contract('console', {
 	commands: {
 		decideWork: change('decide-work', 'Retries failed work now, or discards it.', {
 			service: name,
+			shard,
 			kind: z.enum(['event', 'job', 'saga', 'projection', 'connector']),
 			id: name,
 			action: z.enum(['retry', 'discard']),
 		}),
 		decideJob: change('decide-job', 'Runs a job again now, or deletes it.', {
 			service: name,
+			shard,
 			id: name,
 			action: z.enum(['retry', 'discard']),
 		}),

@@ -19,7 +19,7 @@ import type { Faults } from './faults.ts';
 import { readFleet } from './fleet.ts';
 import { limits } from './limits.ts';
 import { connectTo, type LocalProcess } from './processes.ts';
-import { Lists, nowhere, readWork, search } from './work.ts';
+import { Lists, nowhere, readWork, search, withShard } from './work.ts';
 
 interface ConsoleParts {
 	readonly store: Store;
@@ -51,8 +51,9 @@ export function consoleService(parts: ConsoleParts): Service {
 	const { store, processes, remote, audit, bulk, faults } = parts;
 	const decide = (call: CommandCall, decision: Decision) => audited(audit, call, decision);
 	const connect = async () => connectTo(await processes(), remote) ?? nowhere;
-	const inService = (name: string, command: Command) => async () =>
-		outcomeOf(command(await connect(), { service: name, timeoutMs: limits.changeMs }));
+	const inService =
+		(place: Pick<AdminCallOptions, 'service' | 'shard'>, command: Command) => async () =>
+			outcomeOf(command(await connect(), { ...place, timeoutMs: limits.changeMs }));
 	return service(Console, { migrations: [] }, () => ({
 		queries: {
 			...queriesOf(store),
@@ -96,19 +97,19 @@ export function consoleService(parts: ConsoleParts): Service {
 			audit: async ({ cursor }) => audit.list(cursor),
 		},
 		commands: {
-			decideWork: ({ service, kind, id, action }, call) =>
+			decideWork: ({ service, shard, kind, id, action }, call) =>
 				decide(call, {
 					action,
-					target: `${kind} ${id} of ${service}`,
-					apply: inService(service, (app, options) =>
+					target: `${kind} ${id} of ${withShard(service, shard)}`,
+					apply: inService({ service, shard }, (app, options) =>
 						adminClient(WorkAdmin, app)[action]({ kind, id }, options),
 					),
 				}),
-			decideJob: ({ service, id, action }, call) =>
+			decideJob: ({ service, shard, id, action }, call) =>
 				decide(call, {
 					action,
-					target: `job ${id} of ${service}`,
-					apply: inService(service, (app, options) =>
+					target: `job ${id} of ${withShard(service, shard)}`,
+					apply: inService({ service, shard }, (app, options) =>
 						adminClient(JobsAdmin, app)[action]({ id }, options),
 					),
 				}),
@@ -116,7 +117,7 @@ export function consoleService(parts: ConsoleParts): Service {
 				decide(call, {
 					action,
 					target: `saga ${id} of ${service}`,
-					apply: inService(service, (app, options) =>
+					apply: inService({ service }, (app, options) =>
 						adminClient(SagasAdmin, app)[action]({ id }, options),
 					),
 				}),

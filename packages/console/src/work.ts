@@ -4,6 +4,7 @@ import {
 	type AdminCallOptions,
 	type AdminConnection,
 	type AdminFailure,
+	type AdminOrigin,
 	type AdminPage,
 	adminClient,
 	allPages,
@@ -109,8 +110,9 @@ export async function readWork(app: AdminConnection): Promise<Work> {
 		transactions,
 		locks: [
 			...locks,
-			...leases.map(({ service, name, instance, ttlMs }) => ({
+			...leases.map(({ service, shard, name, instance, ttlMs }) => ({
 				service,
+				shard,
 				name,
 				kind: 'task',
 				holder: { instance, token: 0, ttlMs },
@@ -126,10 +128,15 @@ export const nowhere: AdminConnection = {
 };
 
 /** A local process has the name of its data directory, as on the other pages. */
-export function placeOf({ process, services }: AdminFailure): string {
-	if (process === undefined) return services.join(', ');
+export function placeOf({ process, services, shard }: AdminFailure): string {
+	const names = withShard(services.join(', '), shard);
+	if (process === undefined) return names;
 	if (isAbsolute(process)) return basename(process);
-	return services.length === 0 ? process : `${services.join(', ')} (${process})`;
+	return services.length === 0 ? process : `${names} (${process})`;
+}
+
+export function withShard(service: string, shard: number | undefined): string {
+	return shard === undefined ? service : `${service} on shard ${shard}`;
 }
 
 function byFailures(a: { readonly attempts: number }, b: { readonly attempts: number }): number {
@@ -137,8 +144,12 @@ function byFailures(a: { readonly attempts: number }, b: { readonly attempts: nu
 }
 
 /** An item may change its state between the queries of one list. */
-function distinct<Row extends { service: string; id: string; kind?: string }>(
+function distinct<Row extends AdminOrigin<'service'> & { id: string; kind?: string }>(
 	rows: readonly Row[],
 ): Row[] {
-	return [...new Map(rows.map((row) => [`${row.service} ${row.kind} ${row.id}`, row])).values()];
+	return [
+		...new Map(
+			rows.map((row) => [`${row.service} ${row.shard} ${row.kind} ${row.id}`, row]),
+		).values(),
+	];
 }

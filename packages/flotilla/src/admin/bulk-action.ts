@@ -8,14 +8,16 @@ import { pages } from './client.ts';
 import { adminLimits } from './limits.ts';
 import type { Selection } from './plan.ts';
 import type { AdminCallOptions, AdminPage } from './request.ts';
-import { type AdminFailure, errorOf } from './route.ts';
+import { type AdminFailure, errorOf, placeKey } from './route.ts';
+
+type SelectedItem = BulkItem & { readonly shard?: number | undefined };
 
 /** The client of an admin contract with bulk actions: `JobsAdmin`, `SagasAdmin` or `WorkAdmin`. */
 export interface BulkClient<Action extends string, Filter> {
 	readonly select: (
 		request: BulkRequest<Action, Filter>,
 		options?: AdminCallOptions,
-	) => Promise<AdminPage<BulkItem & { readonly service: string }>>;
+	) => Promise<AdminPage<SelectedItem & { readonly service: string }>>;
 	readonly apply: (
 		batch: BulkBatch<Action, Filter>,
 		options?: AdminCallOptions,
@@ -27,13 +29,13 @@ export interface BulkSelection {
 	/** The number of items. */
 	readonly total: number;
 	/** By name of the service. */
-	readonly items: ReadonlyMap<string, readonly BulkItem[]>;
+	readonly items: ReadonlyMap<string, readonly SelectedItem[]>;
 	/** The processes that could not be asked. */
 	readonly failures: readonly AdminFailure[];
 	/** False if `failures` may hide items. */
 	readonly isComplete: boolean;
-	/** Changes one batch. `applyInBulk` calls it. */
-	readonly apply: (service: string, items: readonly BulkItem[]) => Promise<BulkResult>;
+	/** Changes one batch, whose items are on one shard. `applyInBulk` calls it. */
+	readonly apply: (service: string, items: readonly SelectedItem[]) => Promise<BulkResult>;
 }
 
 /** How far a bulk action is. The counts add up to `total` at its end. */
@@ -68,17 +70,17 @@ export async function selectInBulk<Action extends string, Filter>(
 	request: NoInfer<BulkRequest<Action, Filter>>,
 	place: Selection = {},
 ): Promise<BulkSelection> {
-	const found = new Map<string, Map<string, BulkItem>>();
+	const found = new Map<string, Map<string, SelectedItem>>();
 	const failures = new Map<string, AdminFailure>();
 	let isComplete = true;
 	let total = 0;
 	for await (const page of pages((options) => client.select(request, options), place)) {
 		for (const { service, ...item } of page.items) {
 			// Two processes with embedded databases may list the same item, and each batch goes to both.
-			const own = found.get(service) ?? new Map<string, BulkItem>();
-			found.set(service, own.set(`${item.createdAtMs} ${item.id}`, item));
+			const own = found.get(service) ?? new Map<string, SelectedItem>();
+			found.set(service, own.set(`${item.shard} ${item.createdAtMs} ${item.id}`, item));
 		}
-		for (const one of page.failures) failures.set(`${one.process} ${one.services}`, one);
+		for (const one of page.failures) failures.set(placeKey(one), one);
 		isComplete &&= page.isComplete;
 		total = found.values().reduce((sum, { size }) => sum + size, 0);
 		if (total > adminLimits.bulkItems) throw tooMany();
@@ -88,8 +90,12 @@ export async function selectInBulk<Action extends string, Filter>(
 		items: new Map(found.entries().map(([service, own]) => [service, [...own.values()]])),
 		failures: [...failures.values()],
 		isComplete,
-		apply: async (service, items) =>
-			resultOf(await client.apply({ ...request, items }, { ...place, service }), service),
+		apply: async (service, selected) => {
+			// Another shard may have an item with the same id, which has not matched.
+			const to = { ...place, service, shard: selected[0]?.shard };
+			const items = selected.map(({ shard: _, ...item }) => item);
+			return resultOf(await client.apply({ ...request, items }, to), service);
+		},
 	};
 }
 
@@ -138,9 +144,10 @@ export async function applyInBulk(
 /** A batch holds the items of a tenth of a second, so that the load is even. */
 function* batchesOf(selection: BulkSelection, perSecond: number) {
 	const size = Math.min(Math.ceil(perSecond / 10), adminLimits.bulkBatchSize);
-	for (const [service, items] of selection.items) {
-		for (let first = 0; first < items.length; first += size) {
-			yield { service, items: items.slice(first, first + size) };
+	for (const [service, all] of selection.items) {
+		for (const items of Map.groupBy(all, ({ shard }) => shard).values()) {
+			for (let first = 0; first < items.length; first += size)
+				yield { service, items: items.slice(first, first + size) };
 		}
 	}
 }

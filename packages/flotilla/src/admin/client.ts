@@ -7,7 +7,7 @@ import { endpointRoute } from './endpoint-route.ts';
 import type { AdminEndpoint } from './http-route.ts';
 import { adminLimits } from './limits.ts';
 import { type AdminCallOptions, type AdminPage, type AdminRequest, execute } from './request.ts';
-import { type AdminFailure, combine } from './route.ts';
+import { type AdminFailure, combine, placeKey } from './route.ts';
 
 /** Calls admin operations by name. A `Fleet` is one; `connectAdmin` creates one for other processes. */
 export interface AdminConnection {
@@ -23,7 +23,8 @@ export interface AdminConnection {
 
 /** The field that says where an item comes from. */
 export type AdminOrigin<Scope extends AdminScope> = {
-	service: { readonly service: string };
+	/** Only a sharded service has a `shard`. */
+	service: { readonly service: string; readonly shard?: number | undefined };
 	process: { readonly instance: string };
 	app: unknown;
 }[Scope];
@@ -77,8 +78,8 @@ export function adminClient<Definition extends AdminDefinition>(
 	const calls = contract.operations.values().map(({ name, kind, output }) => {
 		const operation = `${contract.name}/${name}`;
 		const call = async (input: unknown, options: AdminCallOptions = {}): Promise<AdminPage> => {
-			const { service, instance, limit, cursor, timeoutMs } = options;
-			const request = { input, service, instance, limit, cursor, timeoutMs };
+			const { service, shard, instance, limit, cursor, timeoutMs } = options;
+			const request = { input, service, shard, instance, limit, cursor, timeoutMs };
 			const page = await connection.admin(operation, request).catch((error: unknown) => {
 				const isUnknown = isFlotillaError(error, 'FLOTILLA_ADMIN_OPERATION_UNKNOWN');
 				if (!isUnknown || kind === 'command') throw error;
@@ -98,12 +99,18 @@ async function checkedItem(
 	schema: WireSchema,
 	item: object,
 ): Promise<object> {
-	const field = { service: 'service', process: 'instance', app: '' }[scope];
-	const { [field]: origin, ...own } = item as Readonly<Record<string, unknown>>;
-	const checked = await schema.check(knownFields(schema.json).has(field) ? item : own);
-	if (checked.issues === undefined) {
-		return { ...(origin !== undefined && { [field]: origin }), ...(checked.value as object) };
-	}
+	const fields: readonly string[] = {
+		service: ['service', 'shard'],
+		process: ['instance'],
+		app: [],
+	}[scope];
+	const known = knownFields(schema.json);
+	const { origin = [], own = [] } = Object.groupBy(Object.entries(item), ([name]) =>
+		fields.includes(name) && !known.has(name) ? 'origin' : 'own',
+	);
+	const checked = await schema.check(Object.fromEntries(own));
+	if (checked.issues === undefined)
+		return { ...Object.fromEntries(origin), ...(checked.value as object) };
 	const problems = checked.issues
 		.map(({ path, message }) => `${path || 'the item'}: ${message}`)
 		.join('; ');
@@ -143,14 +150,20 @@ export async function allPages<Item>(
 		items: all.flatMap(({ items }) => items),
 		hasMore: false,
 		cursor: all.at(-1)?.cursor ?? '',
-		failures: [...new Map(failures.map((one) => [`${one.process} ${one.services}`, one])).values()],
+		failures: [...new Map(failures.map((one) => [placeKey(one), one])).values()],
 		isComplete: all.every(({ isComplete }) => isComplete),
 	};
 }
 
 /** Describes a failure in one line: `orders (10.0.0.4:7400): …`. */
-export function describeFailure({ process, services, message, effect }: AdminFailure): string {
-	const place =
-		services.length === 0 ? process : `${services.join(', ')}${process ? ` (${process})` : ''}`;
+export function describeFailure({
+	process,
+	services,
+	shard,
+	message,
+	effect,
+}: AdminFailure): string {
+	const names = `${services.join(', ')}${shard === undefined ? '' : ` on shard ${shard}`}`;
+	const place = services.length === 0 ? process : `${names}${process ? ` (${process})` : ''}`;
 	return `${place}: ${message}${effect === 'none' ? '' : ' The command may have taken effect there.'}`;
 }

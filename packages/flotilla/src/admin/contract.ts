@@ -5,7 +5,7 @@ import type { Schema } from '../contract/schema.ts';
 /**
  * Where the operations of an admin contract run.
  *
- * - `service`: once for each service, on one of its instances. For data in the database of a service.
+ * - `service`: once for each service and each of its shards, on one instance. For data in the database of a service.
  * - `process`: in every process. For state in memory.
  * - `app`: in one process.
  */

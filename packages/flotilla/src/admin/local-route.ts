@@ -4,8 +4,10 @@ import { wireForm } from '../contract/wire-form.ts';
 import { errorText } from '../errors/error-text.ts';
 import { FlotillaError, isFlotillaError } from '../errors/flotilla-error.ts';
 import type { Database } from '../host/database.ts';
+import { homeShard, onShard } from '../host/registry.ts';
 import type { Telemetry } from '../telemetry/telemetry.ts';
 import { isObject } from '../transport/fields.ts';
+import type { TenantFence } from '../work/tenant-fence.ts';
 import type { Catalog, ServedOperation } from './catalog.ts';
 import { adminLimits } from './limits.ts';
 import { type Listing, Pager } from './page.ts';
@@ -29,6 +31,11 @@ export interface LocalProcess {
 	readonly expected: readonly string[];
 	/** By name of the service. */
 	readonly databases: ReadonlyMap<string, Pick<Database, 'kind'>>;
+	/** By name of the service. Only sharded ones have a fence. */
+	readonly units?: ReadonlyMap<
+		string,
+		{ readonly fence?: Pick<TenantFence, 'shard' | 'shards'> | undefined }
+	>;
 	readonly telemetry: Telemetry;
 }
 
@@ -46,7 +53,7 @@ export class LocalRoute implements Route {
 		const { app, instance, services, expected } = this.#process;
 		const operation = this.#catalog.find(request.operation);
 		if (operation !== undefined) await checkedInput(operation, request);
-		const offer = operation && this.#offerOf(operation);
+		const offer = operation && (await this.#offerOf(operation));
 		return {
 			processes: [
 				{ app, instance, services, expected: request.forward ? expected : [], via: [], offer },
@@ -84,20 +91,30 @@ export class LocalRoute implements Route {
 		}
 	}
 
-	#offerOf(operation: ServedOperation): Offer {
+	async #offerOf(operation: ServedOperation): Promise<Offer> {
 		const { kind, scope, requiresService } = operation.described;
-		const sources = this.#sourcesOf(operation);
+		const sources = await Promise.all(this.#sourcesOf(operation).map((one) => this.#withMap(one)));
 		return { kind, scope, requiresService, timeoutMs: operation.timeoutMs, sources };
 	}
 
+	async #withMap(source: Source): Promise<Source> {
+		if (source.shard !== homeShard) return source;
+		const fence = this.#process.units?.get(source.service as string)?.fence;
+		return { ...source, shards: await fence?.shards().catch(() => undefined) };
+	}
+
 	#sourcesOf({ administration, described: { scope } }: ServedOperation): readonly Source[] {
-		const { app, instance, databases } = this.#process;
+		const { app, instance, databases, units } = this.#process;
 		if (scope === 'app') return [{ id: app, isShared: true }];
 		if (scope === 'process') return [{ id: `${app}@${instance}`, isShared: false }];
 		return administration.services().map((service) => {
 			// Two processes with embedded databases have different data, even for the same service.
 			const isShared = databases.get(service)?.kind !== 'embedded';
-			return { id: `${app}/${service}${isShared ? '' : `@${instance}`}`, service, isShared };
+			const id = `${app}/${service}${isShared ? '' : `@${instance}`}`;
+			const shard = units?.get(service)?.fence?.shard;
+			if (shard === undefined) return { id, service, isShared };
+			// Shard 1 keeps the id from before it was a shard, and so its cursors.
+			return { id: shard === homeShard ? id : onShard(id, shard), service, isShared, shard };
 		});
 	}
 }

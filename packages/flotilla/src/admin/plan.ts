@@ -1,4 +1,5 @@
 import { FlotillaError } from '../errors/flotilla-error.ts';
+import { homeShard } from '../host/registry.ts';
 import { gatewayIdentity } from '../transport/mesh.ts';
 import {
 	type AdminFailure,
@@ -13,6 +14,8 @@ import {
 export interface Selection {
 	/** Only this service; in the scope `process`, only the processes that run it. */
 	readonly service?: string | undefined;
+	/** In the scope `service`: only this shard. A service that is not sharded counts as shard 1. Default: all shards. */
+	readonly shard?: number | undefined;
 	/** Only the process with this instance name, as `flotilla status` shows it. */
 	readonly instance?: string | undefined;
 }
@@ -49,10 +52,12 @@ export function planRequest(operation: string, survey: Survey, selection: Select
 	if (offer?.requiresService && selection.service === undefined) {
 		throw new FlotillaError('FLOTILLA_INPUT_INVALID', `${operation} requires a 'service'.`);
 	}
-	const targets = firstOfEach(
-		processes.flatMap((one) => targetsIn(one, selection)),
-		({ id }) => id,
+	const offered = processes.flatMap((one) => targetsIn(one, selection));
+	const targets = firstOfEach(offered, ({ id }) => id).filter(
+		({ service, shard = homeShard }) =>
+			service === undefined || shard === (selection.shard ?? shard),
 	);
+	const absent = selection.instance === undefined ? absentShards(offered, selection) : [];
 	const isCovered = (service: string): boolean =>
 		processes.some((one) => one.offer !== undefined && one.services.includes(service)) &&
 		targets.every((target) => target.service !== service || target.isShared);
@@ -65,7 +70,31 @@ export function planRequest(operation: string, survey: Survey, selection: Select
 			relevant.every((name) => isGateway(name, survey) || isCovered(name))
 		);
 	};
-	return { targets, failures, isComplete: failures.every(isHarmless) };
+	const isComplete = absent.length === 0 && failures.every(isHarmless);
+	return { targets, failures: [...failures, ...absent], isComplete };
+}
+
+/** Reports the shards that no responding process serves. Registries do not know shards, so only the map reveals them. */
+function absentShards(offered: readonly Target[], selection: Selection): readonly AdminFailure[] {
+	const sharded = offered.filter(({ shard }) => shard !== undefined);
+	return [...Map.groupBy(sharded, ({ service }) => service as string)].flatMap(([service, own]) => {
+		const failure = (shard: number, message: string): AdminFailure => ({
+			services: [service],
+			shard,
+			code: 'FLOTILLA_UNAVAILABLE',
+			message,
+			effect: 'none',
+		});
+		const mapped = own.flatMap(({ shards = [] }) => shards);
+		const wanted = new Set(
+			selection.shard === undefined ? [homeShard, ...mapped] : [selection.shard],
+		);
+		const missing = wanted.difference(new Set(own.map(({ shard }) => shard)));
+		if (missing.size > 0)
+			return [...missing].map((shard) => failure(shard, 'No process of this shard responds.'));
+		if (mapped.length > 0 || selection.shard !== undefined) return [];
+		return [failure(homeShard, 'Its database does not respond, so further shards may be missing.')];
+	});
 }
 
 /** A gateway keeps no data. Outside of a mesh, a service may have its name. */

@@ -25,6 +25,8 @@ export interface ProcessStatus {
 	readonly version?: string | undefined;
 	/** Its services, with their major versions. */
 	readonly serves: readonly string[];
+	/** The shard that it serves; absent if none of its services is sharded. */
+	readonly shard?: number | undefined;
 	readonly startedAtMs: number;
 	/** Where other processes reach it, `127.0.0.1:7400`; `null` if it only calls. */
 	readonly endpoint: string | null;
@@ -44,6 +46,7 @@ export const ProcessStatus: SchemaOf<ProcessStatus> = objectOf<ProcessStatus>({
 	machine: z.string().optional(),
 	version: z.string().optional(),
 	serves: z.array(z.string()),
+	shard: z.int().optional(),
 	startedAtMs: z.number(),
 	endpoint: z.string().nullable(),
 	busyMs: z.number(),

@@ -44,6 +44,7 @@ export interface AdminPage<Item = object> {
 const Request = z.strictObject({
 	input: z.unknown().default({}),
 	service: z.string().optional(),
+	shard: z.int().min(1).optional(),
 	instance: z.string().optional(),
 	limit: Limit.default(100),
 	cursor: z.string().optional(),
@@ -67,6 +68,7 @@ export async function execute(route: Route, operation: string, body: string): Pr
 		const {
 			id,
 			service,
+			shard,
 			process: { instance, services: all, via },
 			offer,
 		} = target;
@@ -87,7 +89,7 @@ export async function execute(route: Route, operation: string, body: string): Pr
 			return { id, entries: located, hasMore };
 		} catch (error) {
 			const services = service === undefined ? all : [service];
-			const failure = failureOf(error, { process: instance, services });
+			const failure = failureOf(error, { process: instance, services, ...(shard && { shard }) });
 			return offer.kind === 'query' ? { ...failure, effect: 'none' } : failure;
 		}
 	};
@@ -95,8 +97,12 @@ export async function execute(route: Route, operation: string, body: string): Pr
 	const results = outcomes.filter((outcome) => 'entries' in outcome);
 	const failed = outcomes.filter((outcome) => 'code' in outcome);
 	const worst = failed.find(({ effect }) => effect !== 'none') ?? failed[0];
-	if (results.length === 0 && worst !== undefined) throw errorOf(worst);
 	const isCommand = plan.targets[0]?.offer.kind === 'command';
+	// The shards that lack an item must not hide the error of the one that has it.
+	const isOnShards =
+		isCommand && request.service !== undefined && plan.targets[0]?.shard !== undefined;
+	const counted = isOnShards ? results.filter(({ entries }) => entries.length > 0) : results;
+	if (counted.length === 0 && worst !== undefined) throw errorOf(worst);
 	const { items, positions, hasMore } = mergePages(results, before, isCommand ? Infinity : limit);
 	return {
 		items,
@@ -107,7 +113,7 @@ export async function execute(route: Route, operation: string, body: string): Pr
 	};
 }
 
-function originOf({ offer, service, process: { instance } }: Target): object {
+function originOf({ offer, service, shard, process: { instance } }: Target): object {
 	if (offer.scope === 'app') return {};
-	return offer.scope === 'service' ? { service } : { instance };
+	return offer.scope === 'service' ? { service, ...(shard && { shard }) } : { instance };
 }

@@ -59,6 +59,10 @@ export interface Source {
 	readonly id: string;
 	readonly service?: string | undefined;
 	readonly isShared: boolean;
+	/** Set if the service is sharded. */
+	readonly shard?: number | undefined;
+	/** All shards of the service. Only shard 1 knows them, and only while its database responds. */
+	readonly shards?: readonly number[] | undefined;
 }
 
 export interface RunRequest extends Omit<SurveyRequest, 'forward'> {
@@ -79,6 +83,8 @@ export interface AdminFailure {
 	readonly process?: string | undefined;
 	/** The affected services. Empty if they are unknown. */
 	readonly services: readonly string[];
+	/** The affected shard of a sharded service, if it is known. */
+	readonly shard?: number | undefined;
 	/** An error code, such as `FLOTILLA_CONNECTION_FAILED`. */
 	readonly code: string;
 	readonly message: string;
@@ -113,7 +119,13 @@ const Offer = objectOf<Offer>({
 	requiresService: z.boolean(),
 	timeoutMs: Timeout,
 	sources: z.array(
-		objectOf<Source>({ id: z.string(), service: z.string().optional(), isShared: z.boolean() }),
+		objectOf<Source>({
+			id: z.string(),
+			service: z.string().optional(),
+			isShared: z.boolean(),
+			shard: z.int().optional(),
+			shards: z.array(z.int()).optional(),
+		}),
 	),
 });
 
@@ -132,6 +144,7 @@ export const Survey: SchemaOf<Survey> = objectOf<Survey>({
 		objectOf<AdminFailure>({
 			process: z.string().optional(),
 			services: names,
+			shard: z.int().optional(),
 			code: z.string(),
 			message: z.string(),
 			effect: z.enum(['none', 'unknown', 'done']),
@@ -173,7 +186,7 @@ export function parseMessage<T>(
 
 export function failureOf(
 	error: unknown,
-	place: Pick<AdminFailure, 'process' | 'services'>,
+	place: Pick<AdminFailure, 'process' | 'services' | 'shard'>,
 ): AdminFailure {
 	if (!isFlotillaError(error)) {
 		return {
@@ -184,6 +197,11 @@ export function failureOf(
 		};
 	}
 	return { ...place, code: error.code, message: bareMessage(error), effect: error.effect };
+}
+
+/** Equal for failures in the same place. */
+export function placeKey({ process, services, shard }: AdminFailure): string {
+	return `${process} ${services} ${shard}`;
 }
 
 export function errorOf({ code, message, effect }: AdminFailure): FlotillaError {

@@ -16,7 +16,10 @@ import { absentMemberRoutes, gatewayRoutes } from './unlisted-routes.ts';
 
 export interface AdminParts
 	extends ProcessFacts,
-		Pick<FeatureParts, 'app' | 'services' | 'host' | 'telemetry' | 'peers' | 'limits'> {
+		Pick<
+			FeatureParts,
+			'app' | 'services' | 'host' | 'telemetry' | 'peers' | 'limits' | 'units' | 'shard'
+		> {
 	/** By name of the service. */
 	readonly databases: ReadonlyMap<string, Database>;
 	readonly features: readonly FeatureInstance[];

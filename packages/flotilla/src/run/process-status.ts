@@ -16,7 +16,7 @@ const unmeasured = { processId: 0, busyMs: 0, cpuMs: 0, residentBytes: 0 };
 
 /** Implements `ProcessesAdmin`. A simulated process reports no resource usage, which would differ between runs. */
 export function administerProcess(
-	{ app, services, peers }: Pick<FeatureParts, 'app' | 'services' | 'peers'>,
+	{ app, services, peers, shard }: Pick<FeatureParts, 'app' | 'services' | 'peers' | 'shard'>,
 	{ startedAtMs, isSimulated, release, health }: ProcessFacts,
 ): Administration {
 	return administer(ProcessesAdmin, {
@@ -25,6 +25,7 @@ export function administerProcess(
 				app: app.name,
 				instance: peers.instance,
 				serves: addressesServed(services),
+				...(services.some(({ sharded }) => sharded) && { shard: shard?.number }),
 				startedAtMs,
 				endpoint: peers.address ? `${peers.address.host}:${peers.address.port}` : null,
 				...(isSimulated ? { ...unmeasured, version: release } : measured(release)),

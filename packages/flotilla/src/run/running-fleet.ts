@@ -203,7 +203,7 @@ export class RunningFleet implements Fleet {
 			services: services.map(({ contract }) => contract.name),
 			adminToken: parts.adminToken,
 		};
-		this.#adminServer = this.#serveAdmin(parts);
+		this.#adminServer = this.#serveAdmin(parts, units);
 		for (const service of services) {
 			const unit = units.get(service.contract.name);
 			const settings = parts.settings.get(service.contract.name);
@@ -315,10 +315,11 @@ export class RunningFleet implements Fleet {
 	}
 
 	/** Serves the admin operations that other processes forward. Returns the function that loads the operator API. */
-	#serveAdmin(parts: RunningFleetParts): () => Promise<AdminServer> {
+	#serveAdmin(parts: RunningFleetParts, units: FeatureParts['units']): () => Promise<AdminServer> {
 		const startedAtMs = this.host.clock.wallMs();
 		const own = {
 			peers: this.#peers,
+			units,
 			token: parts.adminToken,
 			features: this.#features,
 			startedAtMs,

@@ -21,6 +21,7 @@ import { requireComplete } from './print-page.ts';
 /** The options of a command that changes one item by its id, or many by a filter. */
 export interface BulkArguments extends TargetArguments {
 	readonly service?: string;
+	readonly shard?: number;
 	readonly instance?: string;
 	readonly all?: boolean;
 	readonly dryRun?: boolean;
@@ -63,12 +64,12 @@ export async function runBulk<Action extends Verb, Filter extends object>(
 	{ noun, ...request }: NoInfer<BulkCommand<Action, Filter>>,
 	options: BulkArguments,
 ): Promise<void> {
-	const { service, instance, perSecond = DEFAULT_PER_SECOND } = options;
+	const { service, shard, instance, perSecond = DEFAULT_PER_SECOND } = options;
 	const [verb, done] = VERBS[request.action];
 	if (isEmpty(request.filter) && !options.all) {
 		throw new UsageError('Give an id, a filter, or --all. Nothing was changed.');
 	}
-	const selection = await selectInBulk(client, request, { service, instance });
+	const selection = await selectInBulk(client, request, { service, shard, instance });
 	requireComplete(selection);
 	const { total } = selection;
 	if (total === 0) {

@@ -1,5 +1,6 @@
 import { setTimeout } from 'node:timers/promises';
 import {
+	type AdminOrigin,
 	type AdminPage,
 	adminClient,
 	allPages,
@@ -7,6 +8,7 @@ import {
 	type LoggedEvent,
 } from 'flotilla/admin';
 import { Interruption } from '../terminal/interruption.ts';
+import { onShardText } from '../terminal/on-shard.ts';
 import { paint } from '../terminal/paint.ts';
 import { printRows } from '../terminal/print-rows.ts';
 import { printable } from '../terminal/printable.ts';
@@ -35,8 +37,8 @@ export async function list(options: ListArguments): Promise<void> {
 		(states) => {
 			if (states.length === 0) return 'No service here emits events that another one reads.';
 			const rows = states.map(
-				({ service, reader, waiting, oldestAtMs, failedKeys, backloggedKeys }) => [
-					service,
+				({ service, shard, reader, waiting, oldestAtMs, failedKeys, backloggedKeys }) => [
+					onShardText(service, shard),
 					reader,
 					String(waiting),
 					oldestAtMs === undefined ? '' : duration(Math.max(0, Date.now() - oldestAtMs)),
@@ -79,15 +81,16 @@ export async function tail(options: TailArguments): Promise<void> {
 
 function eventLine({
 	service,
+	shard,
 	position,
 	event,
 	orderingKey,
 	tenant,
 	data,
 	emittedAtMs,
-}: LoggedEvent & { readonly service: string }) {
+}: LoggedEvent & AdminOrigin<'service'>) {
 	const at = new Date(emittedAtMs).toISOString();
 	const name = paint('bold', event.slice(event.indexOf('/') + 1));
 	const key = tenant === undefined ? orderingKey : `${orderingKey} (${tenant})`;
-	return `${paint('dim', at)}  ${service} ${position}  ${name}  ${printable(key)}  ${printable(data)}`;
+	return `${paint('dim', at)}  ${onShardText(service, shard)}${shard === undefined ? '' : ':'} ${position}  ${name}  ${printable(key)}  ${printable(data)}`;
 }

@@ -1,4 +1,5 @@
 import {
+	type AdminOrigin,
 	adminClient,
 	type JobAction,
 	type JobDetails,
@@ -6,6 +7,7 @@ import {
 	type JobSummary,
 	JobsAdmin,
 } from 'flotilla/admin';
+import { onShardText } from '../terminal/on-shard.ts';
 import { printRows } from '../terminal/print-rows.ts';
 import { duration } from '../terminal/quantity.ts';
 import { details, firstLine, table } from '../terminal/table.ts';
@@ -35,7 +37,7 @@ export async function list(options: ListArguments & FilterArguments): Promise<vo
 				.toSorted(byUrgency)
 				.map((job) => [
 					job.id,
-					job.service,
+					onShardText(job.service, job.shard),
 					job.command,
 					stateOf(job),
 					String(job.attempts),
@@ -71,7 +73,10 @@ export async function discard(id: string | undefined, options: ChangeArguments):
 async function changeOne(action: JobAction, id: string, options: ChangeArguments) {
 	rejectBulkOptions(filterOf(options), options);
 	const client = jobsOf(options);
-	return client[action]({ id }, { service: await serviceWith(client, id, options.service) });
+	return client[action](
+		{ id },
+		{ service: await serviceWith(client, id, options.service), shard: options.shard },
+	);
 }
 
 function changeMany(action: JobAction, options: ChangeArguments): Promise<void> {
@@ -103,12 +108,12 @@ function stateOf({ phase, dueAtMs, progress }: JobSummary): string {
 		: `due on ${new Date(dueAtMs).toISOString().slice(0, 10)}`;
 }
 
-function description(job: JobDetails & { readonly service: string }): string {
+function description(job: JobDetails & AdminOrigin<'service'>): string {
 	return details({
 		job: job.id,
 		command: job.command,
 		input: JSON.stringify(job.input),
-		from: job.service,
+		from: onShardText(job.service, job.shard),
 		for: job.principal?.subject,
 		tenant: job.principal?.tenant,
 		key: job.key,

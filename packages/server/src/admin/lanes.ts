@@ -1,8 +1,9 @@
-import { adminClient, LanesAdmin } from 'flotilla/admin';
+import { type AdminPage, adminClient, LanesAdmin } from 'flotilla/admin';
+import { onShardText } from '../terminal/on-shard.ts';
 import { printRows } from '../terminal/print-rows.ts';
 import { table } from '../terminal/table.ts';
 import { connectTo, type TargetArguments } from './operations-port.ts';
-import { found, type ListArguments, printList } from './print-page.ts';
+import { found, type ListArguments, printList, requireComplete } from './print-page.ts';
 
 const lanesOf = (options: TargetArguments) => adminClient(LanesAdmin, connectTo(options));
 
@@ -15,7 +16,7 @@ export async function lanes(options: ListArguments): Promise<void> {
 			if (all.length === 0) return 'No lane is paused, limited or running here.';
 			const rows = all.map((lane) => [
 				lane.command,
-				lane.service,
+				onShardText(lane.service, lane.shard),
 				lane.isPaused ? 'paused' : 'open',
 				...[lane.running, lane.concurrency, lane.concurrencyPerGroup, lane.perSecond].map((value) =>
 					String(value ?? ''),
@@ -30,22 +31,33 @@ export async function lanes(options: ListArguments): Promise<void> {
 }
 
 export async function pause(command: string, options: TargetArguments): Promise<void> {
-	const paused = found(await lanesOf(options).pause({ command }), missing(command));
+	const paused = changed(await lanesOf(options).pause({ command }), command);
 	printRows(paused, options.json, () =>
 		paused
 			.map(
 				(lane) =>
-					`${lane.service} starts no more jobs of ${lane.command}. Still running: ${lane.running}.`,
+					`${onShardText(lane.service, lane.shard)} starts no more jobs of ${lane.command}. Still running: ${lane.running}.`,
 			)
 			.join('\n'),
 	);
 }
 
 export async function resume(command: string, options: TargetArguments): Promise<void> {
-	const resumed = found(await lanesOf(options).resume({ command }), missing(command));
+	const resumed = changed(await lanesOf(options).resume({ command }), command);
 	printRows(resumed, options.json, () =>
-		resumed.map((lane) => `${lane.service} starts jobs of ${lane.command} again.`).join('\n'),
+		resumed
+			.map(
+				(lane) => `${onShardText(lane.service, lane.shard)} starts jobs of ${lane.command} again.`,
+			)
+			.join('\n'),
 	);
+}
+
+/** A service or a shard that has not responded keeps the state of its lane. */
+function changed<Lane>(page: AdminPage<Lane>, command: string): readonly Lane[] {
+	if (page.items.length === 0) return found(page, missing(command));
+	requireComplete(page);
+	return page.items;
 }
 
 function missing(command: string): string {

@@ -8,6 +8,7 @@ import type { TargetArguments } from './operations-port.ts';
 /** The options of a command that prints a list. */
 export interface ListArguments extends TargetArguments {
 	readonly service?: string;
+	readonly shard?: number;
 	readonly limit?: number;
 	readonly cursor?: string;
 	readonly all?: boolean;
@@ -21,8 +22,8 @@ export async function printList<Item>(
 	options: ListArguments,
 	text: Text<Item>,
 ): Promise<void> {
-	const { service, limit, cursor, all } = options;
-	for await (const page of pages(query, { service, limit, cursor })) {
+	const { service, shard, limit, cursor, all } = options;
+	for await (const page of pages(query, { service, shard, limit, cursor })) {
 		printPage(page, options, text);
 		if (all || !page.hasMore) continue;
 		console.error(`There are more. Add --all, or continue with --cursor ${page.cursor}`);

@@ -1,4 +1,5 @@
 import {
+	type AdminOrigin,
 	adminClient,
 	type SagaAction,
 	type SagaDetails,
@@ -6,6 +7,7 @@ import {
 	type SagaSummary,
 	SagasAdmin,
 } from 'flotilla/admin';
+import { onShardText } from '../terminal/on-shard.ts';
 import { printRows } from '../terminal/print-rows.ts';
 import { duration } from '../terminal/quantity.ts';
 import { details, firstLine, table } from '../terminal/table.ts';
@@ -123,13 +125,13 @@ function byUrgency(left: SagaSummary, right: SagaSummary): number {
 	return rank(left) - rank(right);
 }
 
-function description(saga: SagaDetails & { readonly service: string }): string {
+function description(saga: SagaDetails & AdminOrigin<'service'>): string {
 	const { id, command, input, service, principal, state, attempts, error, steps } = saga;
 	const about = details({
 		saga: id,
 		command,
 		input: JSON.stringify(input),
-		service,
+		service: onShardText(service, saga.shard),
 		for: principal?.subject,
 		tenant: principal?.tenant,
 		began: new Date(saga.beganAtMs).toISOString(),

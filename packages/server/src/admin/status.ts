@@ -1,5 +1,6 @@
 import { dirname } from 'node:path';
 import {
+	type AdminOrigin,
 	adminClient,
 	allPages,
 	describeFailure,
@@ -8,6 +9,7 @@ import {
 	type ProcessStatus,
 	type ReaderStatus,
 } from 'flotilla/admin';
+import { onShardText } from '../terminal/on-shard.ts';
 import { printRows } from '../terminal/print-rows.ts';
 import { duration, quantity } from '../terminal/quantity.ts';
 import { table } from '../terminal/table.ts';
@@ -26,12 +28,16 @@ export async function status(options: TargetArguments): Promise<void> {
 		),
 	]);
 	const rows = processes.items
-		.toSorted((left, right) => String(left.serves).localeCompare(String(right.serves)))
-		.map(({ app: name, processId, startedAtMs, serves, instance, machine, version }) => [
+		.toSorted(
+			(left, right) =>
+				String(left.serves).localeCompare(String(right.serves)) ||
+				(left.shard ?? 0) - (right.shard ?? 0),
+		)
+		.map(({ app: name, processId, startedAtMs, serves, shard, instance, machine, version }) => [
 			name,
 			String(processId),
 			duration(Date.now() - startedAtMs),
-			serves.join(', ') || 'the gateway',
+			onShardText(serves.join(', ') || 'the gateway', shard),
 			instance,
 			machine ?? '-',
 			version ?? '-',
@@ -80,12 +86,15 @@ function brokenLinks({ processId, links }: ProcessStatus): readonly string[] {
 
 function backlog({
 	service,
+	shard,
 	reader,
 	waiting,
 	oldestAtMs,
-}: ReaderStatus & { readonly service: string }): readonly string[] {
+}: ReaderStatus & AdminOrigin<'service'>): readonly string[] {
 	if (waiting === 0) return [];
 	const since =
 		oldestAtMs === undefined ? '' : `, the oldest for ${duration(Date.now() - oldestAtMs)}`;
-	return [`${quantity(waiting, 'event')} of ${service} wait for ${reader}${since}`];
+	return [
+		`${quantity(waiting, 'event')} of ${onShardText(service, shard)} wait for ${reader}${since}`,
+	];
 }

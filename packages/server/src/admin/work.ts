@@ -1,4 +1,5 @@
 import {
+	type AdminOrigin,
 	adminClient,
 	allPages,
 	type FailedWork,
@@ -6,6 +7,7 @@ import {
 	WorkAdmin,
 	type WorkFilter,
 } from 'flotilla/admin';
+import { onShardText } from '../terminal/on-shard.ts';
 import { printRows } from '../terminal/print-rows.ts';
 import { printable } from '../terminal/printable.ts';
 import { duration } from '../terminal/quantity.ts';
@@ -17,12 +19,13 @@ import { found, type ListArguments, printList } from './print-page.ts';
 
 interface ChoiceArguments extends TargetArguments, Pick<WorkFilter, 'kind'> {
 	readonly service?: string;
+	readonly shard?: number;
 	readonly instance?: string;
 }
 
 type RetryArguments = ChoiceArguments & BulkArguments & Pick<WorkFilter, 'state'>;
 
-type Located<Work> = Work & { readonly service: string };
+type Located<Work> = Work & AdminOrigin<'service'>;
 
 const workOf = (options: TargetArguments) => adminClient(WorkAdmin, connectTo(options));
 
@@ -38,7 +41,7 @@ export async function list(options: ListArguments & WorkFilter): Promise<void> {
 			const rows = items.map((work) => [
 				work.kind,
 				work.id,
-				work.service,
+				onShardText(work.service, work.shard),
 				work.name,
 				stateOf(work),
 				String(work.attempts),
@@ -87,16 +90,24 @@ async function callOnOne(
 	options: ChoiceArguments,
 ): Promise<readonly Located<FailedWorkDetails>[]> {
 	const client = workOf(options);
-	const { service, instance } = options;
+	const { service, shard, instance } = options;
 	const missing = `There is no failed work with the id '${id}'. See \`flotilla work\`.`;
 	const page = await allPages((next) => client.list({ id, kind: options.kind }, next), {
 		service,
+		shard,
 		instance,
 	});
 	const matches = found(page, missing);
-	const choices = new Set(matches.map((one) => `--kind ${one.kind} --service ${one.service}`));
-	// A service that is unavailable may have the same id.
-	if (matches.length > 1 || (!page.isComplete && service === undefined)) {
+	const choices = new Set(
+		matches.map(
+			(one) =>
+				`--kind ${one.kind} --service ${one.service}${one.shard ? ` --shard ${one.shard}` : ''}`,
+		),
+	);
+	// A service or a shard that is unavailable may have the same id.
+	const isChosen =
+		service !== undefined && (matches[0].shard === undefined || (shard ?? instance) !== undefined);
+	if (matches.length > 1 || (!page.isComplete && !isChosen)) {
 		const reason = matches.length > 1 ? 'is ambiguous' : 'may also exist in an unavailable process';
 		const how = choices.size < matches.length ? '--instance, and ' : '';
 		throw new UsageError(
@@ -104,7 +115,7 @@ async function callOnOne(
 		);
 	}
 	const [work] = matches;
-	const place = { service: work.service, instance };
+	const place = { service: work.service, shard: work.shard, instance };
 	return found(await client[operation]({ kind: work.kind, id }, place), missing);
 }
 
@@ -112,8 +123,8 @@ function nounOf(kind: FailedWork['kind']): string {
 	return kind === 'connector' ? 'message' : kind;
 }
 
-function nameOf({ kind, id, service }: Located<FailedWork>): string {
-	return `${nounOf(kind)} ${printable(id)} of ${service}`;
+function nameOf({ kind, id, service, shard }: Located<FailedWork>): string {
+	return `${nounOf(kind)} ${printable(id)} of ${onShardText(service, shard)}`;
 }
 
 function stateOf({ state, nextAttemptAtMs = 0 }: FailedWork): string {
@@ -125,7 +136,7 @@ function description(work: Located<FailedWorkDetails>): string {
 	return details({
 		kind: work.kind,
 		id: work.id,
-		service: work.service,
+		service: onShardText(work.service, work.shard),
 		name: work.name,
 		state: stateOf(work),
 		attempts: String(work.attempts),

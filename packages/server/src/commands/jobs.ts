@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 import type { JobSummary } from 'flotilla/admin';
-import { addBulk, addPaging, operatorCommand } from './operator-command.ts';
+import { addBulk, addPaging, operatorCommand, shardOption } from './operator-command.ts';
 import { addQueueFilter } from './queue-options.ts';
 
 const STATES: readonly JobSummary['state'][] = ['due', 'delayed', 'retrying', 'failed'];
@@ -39,5 +39,6 @@ function addChoice(command: Command): Command {
 	return addBulk(addFilter(command))
 		.argument('[ID]', 'the id of one job, instead of a filter')
 		.option('--service <NAME>', 'only this service')
+		.addOption(shardOption())
 		.option('--all', 'all jobs, without a filter');
 }

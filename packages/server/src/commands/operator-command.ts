@@ -1,4 +1,5 @@
 import { type Command, Option } from 'commander';
+import { SHARDS_MAX } from '../config/options.ts';
 import { wholeNumber } from '../terminal/arguments.ts';
 
 type Action = (...given: never[]) => Promise<void>;
@@ -21,10 +22,15 @@ export function addTarget(command: Command): Command {
 		.option('--json', 'print one JSON object per line');
 }
 
+export function shardOption(): Option {
+	return new Option('--shard <NUMBER>', 'only this shard').argParser(wholeNumber(1, SHARDS_MAX));
+}
+
 /** Adds the options of a command that prints a list. */
 export function addPaging(command: Command): Command {
 	return command
 		.option('--service <NAME>', 'only this service')
+		.addOption(shardOption())
 		.option('--limit <N>', 'the number of items per page (default: 1000)', wholeNumber(1, 1_000))
 		.option('--cursor <CURSOR>', 'continue after the page that printed this cursor')
 		.option('--all', 'print all pages');

@@ -1,6 +1,6 @@
 import { type Command, Option } from 'commander';
 import type { WorkKind } from 'flotilla/admin';
-import { addBulk, addPaging, operatorCommand } from './operator-command.ts';
+import { addBulk, addPaging, operatorCommand, shardOption } from './operator-command.ts';
 
 const KINDS: readonly WorkKind[] = ['event', 'job', 'saga', 'projection', 'connector'];
 
@@ -30,6 +30,7 @@ function addChoice(command: Command): Command {
 	return command
 		.addOption(kindOption())
 		.option('--service <NAME>', 'only this service')
+		.addOption(shardOption())
 		.option('--instance <NAME>', 'only this process, as named by flotilla status');
 }
 

@@ -13,6 +13,7 @@ import type {
 } from '@flotilla/gateway';
 import type { MeshPolicy } from '@flotilla/mesh';
 import type { App } from 'flotilla';
+import type { Databases } from 'flotilla/engine';
 import type { ContractsLock } from 'flotilla/internal';
 import type { Address, Registry, RunOptions, TlsOptions } from 'flotilla/run';
 import type { VerifierOfFleet } from './verifier-of-fleet.ts';
@@ -40,6 +41,10 @@ export interface Config {
 	readonly appDir?: string | undefined;
 	/** A PostgreSQL server instead of SQLite, which needs `@flotilla/postgres`. With a URL, databases or schemas are named `APP_SERVICE`. Each new connection reads the file or calls the function. Other users can read a password in the flag. Variable: `FLOTILLA_DATABASE`. */
 	readonly databases?: string | ((service: string) => string | Promise<string>) | NonNullable<RunOptions['databases']> | undefined;
+	/** The further servers of sharded services, by their numbers from 2 to 1000. `FLOTILLA_SHARD_2_DATABASE` sets `databases` of shard 2, and so on. With a URL, databases or schemas are named `APP_NUMBER_SERVICE`. */
+	readonly shards?: Readonly<Record<string, { readonly databases?: string | ((service: string) => string | Promise<string>) | Databases; readonly reserved?: boolean }>> | undefined;
+	/** The shard that this process serves of its sharded services, 1 by default. Must be an integer from 1 to 1000. Variable: `FLOTILLA_SHARD`. */
+	readonly shard?: number | undefined;
 	/** The name of this process in a group that replicates its databases. Excludes `databases`. Variable: `FLOTILLA_MEMBER`. */
 	readonly member?: string | undefined;
 	/** The 3, 5 or 7 members of that group. Their ports serve only members. Variable: `FLOTILLA_MEMBERS`. */

@@ -22,6 +22,7 @@ import {
 } from './value-types.ts';
 
 export const INSTANCES_MAX = 100;
+export const SHARDS_MAX = 1_000;
 
 const port = integer(0, 65_535);
 const cpus = integer(1, 64);
@@ -72,6 +73,29 @@ const app: Options = {
 	},
 };
 
+const url = string('a postgres:// URL, or file:/PATH', (text) =>
+	/^(?:postgres(?:ql)?:\/|file:)\//.test(text),
+);
+const urlFunction = callback(
+	'((service: string) => string | Promise<string>)',
+	'a function that returns one',
+);
+
+/** The type of `shards.N.databases`. */
+export const shardDatabases: ValueType = either(
+	url,
+	urlFunction,
+	instance('Databases', 'postgres({ url })', 'open'),
+);
+
+const shard = object(
+	`{ readonly databases?: ${shardDatabases.typescript}; readonly reserved?: boolean }`,
+	{
+		databases: shardDatabases,
+		reserved: boolean,
+	},
+);
+
 const storage: Options = {
 	dataDir: {
 		type: path('the path of a directory'),
@@ -86,10 +110,8 @@ const storage: Options = {
 	},
 	databases: {
 		type: either(
-			string('a postgres:// URL, or file:/PATH', (text) =>
-				/^(?:postgres(?:ql)?:\/|file:)\//.test(text),
-			),
-			callback('((service: string) => string | Promise<string>)', 'a function that returns one'),
+			url,
+			urlFunction,
 			instance(
 				"NonNullable<RunOptions['databases']>",
 				'postgres({ url }) or replicated(...)',
@@ -101,6 +123,17 @@ const storage: Options = {
 			'A [PostgreSQL](../operate/postgresql.md) server instead of SQLite, which needs `@flotilla/postgres`. With a URL, databases or schemas are named `APP_SERVICE`. Each new connection reads the file or calls the function. Other users can read a password in the flag.',
 		variable: 'FLOTILLA_DATABASE',
 		flag: '--database <URL>',
+	},
+	shards: {
+		type: record(shard, `{ NUMBER: ${shard.expected} }`),
+		description:
+			'The further servers of [sharded services](../operate/shards.md), by their numbers from 2 to 1000. `FLOTILLA_SHARD_2_DATABASE` sets `databases` of shard 2, and so on. With a URL, databases or schemas are named `APP_NUMBER_SERVICE`.',
+	},
+	shard: {
+		type: integer(1, SHARDS_MAX),
+		description: 'The shard that this process serves of its sharded services, 1 by default.',
+		variable: 'FLOTILLA_SHARD',
+		flag: '--shard <NUMBER>',
 	},
 	member: {
 		type: string('a name'),

@@ -66,7 +66,10 @@ function Running({ fleet }: { readonly fleet: FleetStatus }) {
 		>
 			<Table
 				rows={processes.toSorted(
-					(a, b) => nameOf(a).localeCompare(nameOf(b)) || a.startedAtMs - b.startedAtMs,
+					(a, b) =>
+						nameOf(a).localeCompare(nameOf(b)) ||
+						(a.shard ?? 0) - (b.shard ?? 0) ||
+						a.startedAtMs - b.startedAtMs,
 				)}
 				keyOf={({ app, instance }) => `${app} ${instance}`}
 				empty="The console reaches no process. For an app on other machines, it needs FLOTILLA_ADMIN_ADDRESS and FLOTILLA_ADMIN_TOKEN."
@@ -92,7 +95,9 @@ function Name({ process, groups }: { readonly process: Process } & Pick<FleetSta
 	const view = groups.find(({ instance }) => instance === process.instance);
 	return (
 		<Named id={process.instance}>
-			<b class="wrapped">{nameOf(process)}</b> {view && <Badge>member {view.member}</Badge>}{' '}
+			<b class="wrapped">{nameOf(process)}</b>{' '}
+			{process.shard !== undefined && <Badge>shard {process.shard}</Badge>}{' '}
+			{view && <Badge>member {view.member}</Badge>}{' '}
 			{view && view.leader === view.member && <Badge tone="good">leader</Badge>}
 		</Named>
 	);

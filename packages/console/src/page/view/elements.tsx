@@ -62,11 +62,18 @@ export function Dot({ colour }: { readonly colour: string }) {
 	return <span class="dot" style={{ background: colour }} />;
 }
 
-export function ServiceName({ name }: { readonly name: string }) {
+export function ServiceName({
+	name,
+	shard,
+}: {
+	readonly name: string;
+	readonly shard?: number | undefined;
+}) {
 	return (
 		<span class="service">
 			<Dot colour={colourOf(name)} />
 			{name}
+			{shard !== undefined && <Badge>shard {shard}</Badge>}
 		</span>
 	);
 }

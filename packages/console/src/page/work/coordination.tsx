@@ -46,7 +46,9 @@ export function Locks({ locks }: Work) {
 			<Table
 				rows={locks.toSorted((a, b) => b.waiters.length - a.waiters.length)}
 				first={FIRST_ROWS}
-				keyOf={({ service, kind, name, tenant }) => JSON.stringify([service, kind, name, tenant])}
+				keyOf={({ service, shard, kind, name, tenant }) =>
+					JSON.stringify([service, shard, kind, name, tenant])
+				}
 				columns={[
 					[
 						'Name',
@@ -56,7 +58,7 @@ export function Locks({ locks }: Work) {
 							</>
 						),
 					],
-					['Service', ({ service }) => <ServiceName name={service} />],
+					['Service', ({ service, shard }) => <ServiceName name={service} shard={shard} />],
 					['Holder', ({ holder }) => <code>{holder.instance}</code>],
 					['Fencing token', ({ holder }) => holder.token || '–'],
 					['Lease ends in', ({ holder }) => duration(holder.ttlMs)],

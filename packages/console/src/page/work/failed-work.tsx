@@ -36,11 +36,11 @@ export function FailedWork({ failed }: Work) {
 			<Table
 				rows={failed}
 				first={FIRST_ROWS}
-				keyOf={({ service, kind, id }) => `${service} ${kind} ${id}`}
+				keyOf={({ service, shard, kind, id }) => `${service} ${shard} ${kind} ${id}`}
 				columns={[
 					['Kind', ({ kind }) => kind],
 					['Name and id', nameAndId],
-					['Service', ({ service }) => <ServiceName name={service} />],
+					['Service', ({ service, shard }) => <ServiceName name={service} shard={shard} />],
 					['State', stateOf],
 					...failureColumns,
 					['Actions', actions],
@@ -67,7 +67,7 @@ function stateOf({ state, nextAttemptAtMs = 0 }: Row) {
 	);
 }
 
-function actions({ service, kind, id, name }: Row) {
+function actions({ service, shard, kind, id, name }: Row) {
 	const isSchedule = kind === 'job' && id.startsWith('every/');
 	const discardEffect = isSchedule ? undefined : DISCARD_EFFECTS[kind];
 	return (
@@ -77,7 +77,7 @@ function actions({ service, kind, id, name }: Row) {
 				question={`Retry ${name} now?`}
 				effect={`${id} runs again, and its attempts are reset.`}
 				command="decideWork"
-				input={{ service, kind, id, action: 'retry' }}
+				input={{ service, shard, kind, id, action: 'retry' }}
 			/>
 			{discardEffect && (
 				<Action
@@ -86,7 +86,7 @@ function actions({ service, kind, id, name }: Row) {
 					question={`Discard ${id}?`}
 					effect={discardEffect}
 					command="decideWork"
-					input={{ service, kind, id, action: 'discard' }}
+					input={{ service, shard, kind, id, action: 'discard' }}
 				/>
 			)}
 		</div>

@@ -33,10 +33,10 @@ export function Readers({ readers }: Work) {
 			<Table
 				rows={readers}
 				first={FIRST_ROWS}
-				keyOf={({ service, reader }) => `${service} ${reader}`}
+				keyOf={({ service, shard, reader }) => `${service} ${shard} ${reader}`}
 				empty="No service reads the events of another one."
 				columns={[
-					['From', ({ service }) => <ServiceName name={service} />],
+					['From', ({ service, shard }) => <ServiceName name={service} shard={shard} />],
 					['Reader', ({ reader }) => reader],
 					['Waiting', ({ waiting }) => count(waiting), ({ waiting }) => waiting],
 					['Oldest', (row) => (row.oldestAtMs ? duration(ageMs(row)) : '–'), ageMs],
@@ -79,7 +79,7 @@ interface JobTableProps {
 }
 
 export function JobTable(table: JobTableProps) {
-	const actions = ({ service, id, command, state }: Work['jobs'][number]) => (
+	const actions = ({ service, shard, id, command, state }: Work['jobs'][number]) => (
 		<div class="actions">
 			{state !== 'due' && (
 				<Action
@@ -87,7 +87,7 @@ export function JobTable(table: JobTableProps) {
 					question={`Run ${command} now?`}
 					effect={`The job ${id} runs without further waiting.`}
 					command="decideJob"
-					input={{ service, id, action: 'retry' }}
+					input={{ service, shard, id, action: 'retry' }}
 				/>
 			)}
 			{!id.startsWith('every/') && (
@@ -97,7 +97,7 @@ export function JobTable(table: JobTableProps) {
 					question={`Discard ${command}?`}
 					effect={`The job ${id} will never run again.`}
 					command="decideJob"
-					input={{ service, id, action: 'discard' }}
+					input={{ service, shard, id, action: 'discard' }}
 				/>
 			)}
 		</div>
@@ -105,11 +105,11 @@ export function JobTable(table: JobTableProps) {
 	return (
 		<Table
 			{...table}
-			keyOf={({ service, id }) => `${service} ${id}`}
+			keyOf={({ service, shard, id }) => `${service} ${shard} ${id}`}
 			columns={[
 				['Command and id', ({ command, id }) => <Named id={id}>{command}</Named>],
 				['Key', ({ key }) => key],
-				['From', ({ service }) => <ServiceName name={service} />],
+				['From', ({ service, shard }) => <ServiceName name={service} shard={shard} />],
 				[
 					'State',
 					({ state, phase, dueAtMs }) => (

@@ -86,7 +86,11 @@ export class CalledService {
 
 	/** Describes the connection to each known instance, for operators. */
 	get links(): readonly LinkState[] {
-		return this.targets.map(({ address, link, connection, breaker, failure }) => ({
+		// The registry also lists the instances of the other shards.
+		const own = this.targets.filter(
+			({ link, connection }) => connection ?? !link.connection?.serves.has(this.#listedAs),
+		);
+		return own.map(({ address, link, connection, breaker, failure }) => ({
 			service: this.#name,
 			endpoint: address,
 			instance: connection?.peer ?? null,

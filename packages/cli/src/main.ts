@@ -4,6 +4,7 @@ import {
 	addMigrate,
 	addOperatorCommands,
 	addRun,
+	addShards,
 	addUp,
 	createCli,
 	runCommand,
@@ -71,6 +72,7 @@ export function commands(appArguments: readonly string[] = []): Command {
 	});
 	addUp(cli, upTools);
 	addMigrate(cli);
+	addShards(cli);
 	addBackupCommands(cli);
 	addBuild(cli);
 	addImage(cli);

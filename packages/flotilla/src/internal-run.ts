@@ -8,9 +8,11 @@ export {
 	type MigrateOptions,
 	migrateApp,
 	openAppDatabases,
+	type ShardPlan,
 } from './run/migrate-app.ts';
 export type { MigrationPlace, PlannedDatabase } from './run/migration-order.ts';
 export { preloadRuntime } from './run/preload.ts';
 export { checkData, checkOptions, checkServices } from './run/run.ts';
 export { type SagaChecker, sagaChecker } from './run/saga-checker.ts';
+export { checkShards } from './run/shard-options.ts';
 export type { StoredData } from './run/stored-data.ts';

@@ -10,6 +10,7 @@ export { addMigrate } from './commands/migrate.ts';
 export { addressOption } from './commands/operator-command.ts';
 export { addOperatorCommands } from './commands/operator-commands.ts';
 export { addRun } from './commands/run.ts';
+export { addShards } from './commands/shards.ts';
 export { addUp } from './commands/up.ts';
 export { addressOf } from './config/address.ts';
 export { listOfVariables, loadEnvFiles } from './config/env-file.ts';

@@ -1,6 +1,7 @@
 // For @flotilla/cli: loads and starts the app of a project. Not a stable interface.
 
 export { stopTimeoutOf } from './config/limits.ts';
+export { furtherShards, shardVariable } from './config/shards.ts';
 export { loadPolicy } from './mesh/load-policy.ts';
 export { contractsIn, hasBrand } from './project/app-module.ts';
 export { checkStart, excuse, observeInputs } from './project/check-start.ts';
@@ -11,12 +12,15 @@ export { lockPath, parseLock, readLock } from './project/lock-file.ts';
 export { type OpenProject, openProject } from './project/open-project.ts';
 export {
 	checkMembers,
+	checkName,
 	checkSqlite,
 	groupOf,
 	groupsOf,
+	onShards,
 	type ProcessGroup,
 	type Reject,
 	type Storage,
+	separateGroups,
 	serveOf,
 	WAYS_OUT,
 } from './project/process-groups.ts';

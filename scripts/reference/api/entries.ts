@@ -32,6 +32,7 @@ const WITHOUT_INTERFACE = new Set([
 	'flotilla/internal/commands',
 	'flotilla/internal/replication',
 	'flotilla/internal/run',
+	'flotilla/internal/shards',
 	'flotilla/internal/sql',
 ]);
 

@@ -18,6 +18,7 @@ import {
 	type Release,
 	registryOf,
 	secretsOf,
+	shardsHostOf,
 	USER,
 	variablesOf,
 } from './release.ts';
@@ -54,7 +55,7 @@ function fromEnvFile(name: string, isNeeded: boolean): string {
 	return `\${${name}:${isNeeded ? '?set it in .env' : '-'}}`;
 }
 
-function containerOf(release: Release, { isOperator = false } = {}) {
+function containerOf(release: Release, group?: ProcessGroup) {
 	return {
 		image: release.image,
 		user: `${USER}:${USER}`,
@@ -64,14 +65,17 @@ function containerOf(release: Release, { isOperator = false } = {}) {
 		security_opt: ['no-new-privileges:true'],
 		env_file: [{ path: '.env', required: false }],
 		environment: {
-			...Object.fromEntries(secretsOf(release).map((name) => [name, fromEnvFile(name, true)])),
-			...(!isOperator && NO_ADMIN_TOKEN),
+			...Object.fromEntries(
+				secretsOf(release, group).map((name) => [name, fromEnvFile(name, true)]),
+			),
+			...(!group?.hasGateway && NO_ADMIN_TOKEN),
 		},
 	};
 }
 
 function serviceOf(release: Release, group: ProcessGroup): object {
-	const container = containerOf(release, { isOperator: group.hasGateway });
+	const container = containerOf(release, group);
+	const alias = shardsHostOf(release, group);
 	const run = commandOf(release, 'run').join(' ');
 	return {
 		...container,
@@ -96,6 +100,7 @@ function serviceOf(release: Release, group: ProcessGroup): object {
 		...(release.storage === 'postgres' && {
 			depends_on: { migrate: { condition: 'service_completed_successfully' } },
 		}),
+		...(alias && { networks: { default: { aliases: [alias] } } }),
 		healthcheck: healthCheckOf(PORTS.operations),
 		restart: 'unless-stopped',
 		stop_grace_period: `${release.stopSeconds}s`,

@@ -13,11 +13,13 @@ import {
 } from '@flotilla/server/cli';
 import {
 	checkStart,
+	furtherShards,
 	loadPolicy,
 	type OpenProject,
 	observeInputs,
 	openProject,
 	type Storage,
+	separateGroups,
 	warnOfConnectionTotal,
 } from '@flotilla/server/project';
 import { argumentsOf } from './arguments.ts';
@@ -65,11 +67,17 @@ export async function deploy(
 	}
 	using inputs = await observeInputs();
 	const opened = await openProject(path, { config, trustedProxies: options.trustedProxies });
-	const release = releaseOf(opened, {
-		image,
-		storage,
-		arguments: argumentsOf(opened.project, config),
-	});
+	// Shards need `flotilla up` there, which has other default processes.
+	const isUp = target === 'systemd' && furtherShards(opened.settings).length > 0;
+	const groups = opened.groups ?? (isUp ? separateGroups(opened.app) : undefined);
+	const release = releaseOf(
+		{ ...opened, groups },
+		{
+			image,
+			storage,
+			arguments: argumentsOf(opened.project, config),
+		},
+	);
 	if (release.storage === 'replicated' && (target === 'compose' || target === 'systemd')) {
 		throw new UsageError(
 			`Replicated databases need several machines, but ${target} runs on one. Use --storage sqlite or postgres.`,

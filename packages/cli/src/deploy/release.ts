@@ -1,15 +1,19 @@
 import type { MeshPolicy } from '@flotilla/mesh';
 import {
 	checkMembers,
+	checkName,
 	checkSqlite,
 	registryOf as configuredRegistry,
+	furtherShards,
 	groupOf,
 	isReplicated,
 	type OpenProject,
+	onShards,
 	type ProcessGroup,
 	type Reject,
 	type Storage,
 	serveOf,
+	shardVariable,
 	stopTimeoutOf,
 	WAYS_OUT,
 } from '@flotilla/server/project';
@@ -26,6 +30,9 @@ export interface Release {
 	readonly hasOwnDatabases: boolean;
 	/** Whether a service stores secrets, and the configuration names no file for their key. */
 	readonly needsEncryptionKey: boolean;
+	/** The shards whose URLs come from the environment. */
+	readonly shardsWithUrls: readonly number[];
+	/** With those of each shard. */
 	readonly groups: readonly ProcessGroup[];
 	/** Where the processes send telemetry. With `off`, there is no console either. */
 	readonly telemetry: 'console' | 'configured' | 'off';
@@ -74,17 +81,23 @@ export function releaseOf(
 		);
 	}
 	const embedded = members === undefined ? 'sqlite' : 'replicated';
-	const storage = given.storage ?? (databases === undefined ? embedded : 'postgres');
+	const further = furtherShards(settings);
+	const hasServer = databases !== undefined || further.length > 0;
+	const storage = given.storage ?? (hasServer ? 'postgres' : embedded);
+	if (storage !== 'postgres' && further.length > 0)
+		reject([], `The setting \`shards\` contradicts --storage ${storage}. Remove one of them.`);
 	if (storage !== 'postgres' && databases !== undefined) {
 		reject([], `The setting \`databases\` contradicts --storage ${storage}. Remove one of them.`);
 	}
 	checkDialects(app, storage, reject);
 	if (app.name.endsWith('-'))
 		reject([], `Kubernetes does not take the name '${app.name}'. Remove the last -.`);
-	const groups = configured ?? [
+	const entries = configured ?? [
 		groupOf(app, 'app', { cpus, instances: storage === 'replicated' ? 3 : 1 }),
 	];
+	const groups = onShards(app, entries, { further, reject });
 	for (const group of groups) {
+		if (group.shard) checkName(app.name, group.name, reject);
 		if (group.name === 'console')
 			reject([group.name], 'The console has this name. Choose another.');
 		if (group.name === 'mesh' && mesh?.policy)
@@ -103,7 +116,8 @@ export function releaseOf(
 		...given,
 		app: app.name,
 		storage,
-		hasOwnDatabases: typeof databases === 'object' || typeof databases === 'function',
+		hasOwnDatabases: isOwn(databases),
+		shardsWithUrls: further.filter((shard) => !isOwn(settings.shards?.[shard]?.databases)),
 		needsEncryptionKey: app.services.some(storesSecrets) && !namesFile(settings.encryptionKey),
 		telemetry: telemetryOf(settings),
 		hasAlertWebhook: settings.alertWebhook !== undefined,
@@ -114,6 +128,10 @@ export function releaseOf(
 		idleLingerMs: settings.limits?.idleLingerMs ?? 5_000,
 		stopSeconds: Math.ceil(stopTimeoutOf(settings) / 1_000),
 	};
+}
+
+function isOwn(databases: unknown): boolean {
+	return typeof databases === 'object' || typeof databases === 'function';
 }
 
 function telemetryOf({ telemetry = 'local' }: OpenProject['settings']): Release['telemetry'] {
@@ -148,6 +166,14 @@ export function hostOf({ app }: Release, { name }: Pick<ProcessGroup, 'name'>): 
 	return `${app}-${name}`;
 }
 
+/**
+ * Returns the name that lists the instances of all shards of a group, for a registry on DNS. The name of a gateway must list only
+ * gateways, because operators reach them by it.
+ */
+export function shardsHostOf(release: Release, { shard }: ProcessGroup): string | undefined {
+	return shard && `${hostOf(release, shard.entry)}${shard.entry.hasGateway ? '-shards' : ''}`;
+}
+
 /** Returns a port for each worker of a process. */
 export function portsFrom(first: number, { cpus }: ProcessGroup): readonly number[] {
 	return Array.from({ length: cpus }, (_, index) => first + index);
@@ -166,13 +192,18 @@ export function registryOf(release: Release): string | undefined {
 	return `${JSON.stringify({ ...release.elsewhere, ...Object.fromEntries(own) }, null, 2)}\n`;
 }
 
-/** Returns the variables that an operator must provide. */
-export function secretsOf(release: Release): readonly string[] {
+/** Returns the variables that an operator must provide. @param group Only those that its processes need. */
+export function secretsOf(
+	release: Release,
+	group?: Pick<ProcessGroup, 'shard'>,
+): readonly string[] {
+	const shards = release.shardsWithUrls.filter((one) => !group || one === group.shard?.number);
 	const { storage, hasOwnDatabases, needsEncryptionKey, mesh } = release;
 	return [
 		...(mesh ? [] : ['FLOTILLA_FLEET_TOKEN']),
 		'FLOTILLA_ADMIN_TOKEN',
 		...(storage === 'postgres' && !hasOwnDatabases ? ['FLOTILLA_DATABASE'] : []),
+		...shards.map(shardVariable),
 		...(needsEncryptionKey ? ['FLOTILLA_ENCRYPTION_KEY'] : []),
 	];
 }
@@ -185,6 +216,7 @@ export function variablesOf(
 	const serve = serveOf(group);
 	return {
 		...(serve && { FLOTILLA_SERVE: serve }),
+		...(group.shard && { FLOTILLA_SHARD: `${group.shard.number}` }),
 		...(group.hasGateway && { FLOTILLA_HOST: '0.0.0.0', FLOTILLA_PORT: `${PORTS.http}` }),
 		...(group.hasGateway && proxyVariables(release)),
 		// Telemetry then shows one deploy for each image, instead of one for each process.

@@ -11,6 +11,7 @@ import {
 } from '@flotilla/server/cli';
 import {
 	directoriesOf,
+	furtherShards,
 	type LoadedProject,
 	runProject,
 	verifierOf,
@@ -49,9 +50,10 @@ async function run(request: DevRequest, send: (message: DevMessage) => void): Pr
 }
 
 async function start(
-	{ app, settings }: LoadedProject,
+	{ app, settings: configured }: LoadedProject,
 	send: (message: DevMessage) => void,
 ): Promise<AsyncDisposable> {
+	const settings = withOneShard(configured);
 	extendLock(app, settings.projectDir);
 	// The name of a host is resolved once, so that the developer token is decided for the address that is bound.
 	const { address: host } = await lookup(settings.host).catch(() => ({ address: settings.host }));
@@ -103,4 +105,14 @@ async function start(
 		...(settings.port === 0 && { chosenPort: gateway.address.port }),
 	});
 	return opened.move();
+}
+
+/** Embedded databases have one shard, whatever production has. */
+function withOneShard(settings: LoadedProject['settings']): LoadedProject['settings'] {
+	const { shard: _, shards: __, ...alone } = settings;
+	if (settings.databases === undefined) return alone;
+	if (furtherShards(settings).length === 0) return settings;
+	throw new UsageError(
+		'`flotilla dev` runs one process, but each shard needs its own. Use `flotilla up`, or unset `databases` to develop on one embedded shard.',
+	);
 }

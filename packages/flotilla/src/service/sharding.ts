@@ -6,4 +6,6 @@ export interface Sharding extends FeatureValue {
 	readonly column: string;
 	readonly unsharded: readonly string[];
 	readonly uniquePerShard: readonly string[];
+	/** Read it with `shardToolsOf`. */
+	readonly '~tools': object;
 }

@@ -14,6 +14,7 @@ import {
 	fail,
 } from './options.ts';
 import { PostgresReader } from './postgres/postgres-reader.ts';
+import { unfinishedMoves } from './shards.ts';
 import { writeSnapshot } from './snapshot/file.ts';
 import {
 	FORMAT,
@@ -21,6 +22,7 @@ import {
 	type Row,
 	type ServiceHead,
 	type SnapshotRecord,
+	sourceName,
 	type Value,
 } from './snapshot/format.ts';
 import { resultOf } from './snapshot/verify.ts';
@@ -55,15 +57,22 @@ export async function writeSource(
 		({ kind, service }) => kind === 'shared' && servicesWithCrdts(app).includes(service),
 	);
 	const services: ServiceHead[] = [];
-	for (const [name, reader] of source.readers) services.push(await describe(name, reader, source));
+	const sources = [
+		...[...source.readers].map(([name, reader]) => ({ name, reader, shard: undefined })),
+		...(source.shards ?? []),
+	];
+	for (const { name, reader, shard } of sources)
+		services.push({ ...(await describe(name, reader, source)), ...(shard && { shard }) });
+	const readers = new Map(sources.map((one) => [sourceName(one), one.reader]));
 	const crdts = [...new Set(journals.map(({ service }) => service))];
 	const warnings = [
 		...(source.warnings ?? []),
-		...(await omissionsOf(app, source, crdts)),
-		...unmigratedWarnings(app, services),
+		...(await omissionsOf(app, { ...source, readers }, crdts)),
+		...new Set(unmigratedWarnings(app, services)),
+		...(await unfinishedMoves(source.readers)),
 	];
 	const head = {
-		flotillaSnapshot: FORMAT,
+		flotillaSnapshot: source.shards?.length ? FORMAT : 1,
 		app: app.name,
 		takenAt,
 		lockedMs: source.lockedMs,
@@ -71,7 +80,7 @@ export async function writeSource(
 		services,
 		crdts,
 	};
-	await writeSnapshot(file, recordsIn(head, source, journals, options));
+	await writeSnapshot(file, recordsIn(head, { ...source, readers }, journals, options));
 	return resultOf(head);
 }
 
@@ -166,7 +175,8 @@ async function* recordsIn(
 	yield head;
 	const total = resultOf(head).rows;
 	let done = 0;
-	for (const { name: service, tables } of head.services) {
+	for (const { tables, ...place } of head.services) {
+		const service = sourceName(place);
 		for (const table of tables.filter(({ rows }) => rows > 0)) {
 			for await (const rows of inBatches((readers.get(service) as TableReader).rows(table))) {
 				signal?.throwIfAborted();

@@ -21,6 +21,7 @@ import { openSource } from './open-source.ts';
 import { type CopyOptions, type CopyResult, checkLocation, fail } from './options.ts';
 import { rejectIfInUse } from './postgres/session.ts';
 import { type RestoreOptions, restore } from './restore.ts';
+import { furtherServers } from './shards.ts';
 import { syncDirectory } from './snapshot/file.ts';
 
 /** The current location of an app's data, and the new one. */
@@ -91,6 +92,10 @@ function isGroup(to: MoveOptions['to']): to is Pick<GroupLocation, 'memberDirs'>
 function checkMove({ to, ...options }: MoveOptions): void {
 	checkLocation(options);
 	const { databases, memberDirs } = options;
+	if (furtherServers(options).length > 0)
+		fail(
+			'A move has one target, but the app has several shards. Use `flotilla backup` and `flotilla restore`, or move the tenants with `flotilla shards move`.',
+		);
 	if (to === 'embedded' && !databases && !memberDirs) fail('The databases are embedded already.');
 	if (isGroup(to) && memberDirs) fail('The databases are replicated already.');
 	const members = isGroup(to) ? to.memberDirs : memberDirs;

@@ -1,10 +1,12 @@
 import type { App, Service } from 'flotilla';
 import { type Databases, nodeHost } from 'flotilla/engine';
 import { findAppData, type StoredData } from 'flotilla/internal/run';
+import { onShardText } from '../terminal/on-shard.ts';
 import { type CopyOptions, fail } from './options.ts';
 import { PostgresReader } from './postgres/postgres-reader.ts';
 import { holdTransaction, openSession } from './postgres/session.ts';
 import { type Gate, withoutWrites } from './postgres/write-barrier.ts';
+import { checkShardSources, furtherServers, type ShardSource } from './shards.ts';
 import { beginAtOneMoment } from './sqlite/one-moment.ts';
 import { SqliteTables } from './sqlite/sqlite-tables.ts';
 import type { TableReader } from './tables.ts';
@@ -13,6 +15,8 @@ import type { TableReader } from './tables.ts';
 export interface Source {
 	/** By service. */
 	readonly readers: ReadonlyMap<string, TableReader>;
+	/** The databases of the further shards. */
+	readonly shards?: readonly ShardSource[];
 	readonly stored: readonly StoredData[];
 	readonly lockedMs: number;
 	/** Whether this move has marked the databases. The snapshot lacks that mark. */
@@ -23,13 +27,13 @@ export interface Source {
 /** The app may be running, unless it has a database on PGlite. `opened` gets the connections. */
 export async function openSource(
 	app: App,
-	{ dataDir, databases, signal }: CopyOptions,
+	{ dataDir, databases, shards, signal }: CopyOptions,
 	opened: AsyncDisposableStack,
 ): Promise<Source> {
 	const stored = await findAppData(app, { dataDir, ...(databases && { databases }) });
 	const services = app.services.filter(({ migrations }) => migrations !== undefined);
 	if (databases !== undefined)
-		return { stored, ...(await openOnServer(services, databases, { opened, signal })) };
+		return { stored, ...(await openOnServer(services, databases, { opened, shards, signal })) };
 	const readers = new Map<string, TableReader>();
 	const files: SqliteTables[] = [];
 	for (const service of services) {
@@ -78,19 +82,29 @@ async function openOnServer(
 	databases: Databases,
 	{
 		opened,
+		shards,
 		signal,
-	}: { readonly opened: AsyncDisposableStack; readonly signal: AbortSignal | undefined },
+	}: Pick<CopyOptions, 'shards' | 'signal'> & { readonly opened: AsyncDisposableStack },
 ): Promise<Omit<Source, 'stored'>> {
 	await using ofGates = new AsyncDisposableStack();
+	const sharded = services.filter((service) => service.sharded !== undefined);
+	const places = [
+		...services.map((service) => ({ service, databases, shard: undefined })),
+		...furtherServers({ shards }).flatMap((one) => sharded.map((service) => ({ service, ...one }))),
+	];
+	const all: PostgresReader[] = [];
 	const readers = new Map<string, PostgresReader>();
+	const further: ShardSource[] = [];
 	const gates: Gate[] = [];
-	for (const service of services) {
+	for (const { service, databases, shard } of places) {
 		const {
 			contract: { name },
 			database: declaration,
 		} = service;
 		// Opening a missing database would create it.
 		const found = await databases.inspect?.(name, declaration);
+		// A shard may not have started yet. If the map has it, the check below fails.
+		if (found?.id === undefined && shard !== undefined) continue;
 		if (found?.id === undefined) noDatabase(name, found?.location ?? 'this engine');
 		await using brief = new AsyncDisposableStack();
 		const database = brief.adopt(
@@ -105,18 +119,20 @@ async function openOnServer(
 		await run('begin isolation level repeatable read read only');
 		// TRUNCATE and migrations ignore snapshots, so they must wait for the backup. LOCK does not take the snapshot yet.
 		await run(`lock table ${tables} in access share mode`);
-		readers.set(name, reader);
-		if (services.length > 1)
+		all.push(reader);
+		if (shard === undefined) readers.set(name, reader);
+		else further.push({ name, shard, reader });
+		if (places.length > 1)
 			gates.push({
-				service: name,
+				service: onShardText(name, shard),
 				tables: tables.toSorted(inOrderOfWrites),
 				run: await openSession(database, ofGates),
 			});
 	}
-	const takeSnapshots = () =>
-		Promise.all([...readers.values()].map((reader) => reader.applySettings()));
+	const takeSnapshots = () => Promise.all(all.map((reader) => reader.applySettings()));
 	const lockedMs = await withoutWrites(gates, takeSnapshots, signal);
-	return { readers, lockedMs: gates.length === 0 ? 0 : lockedMs };
+	await checkShardSources(readers, further, { shards });
+	return { readers, shards: further, lockedMs: gates.length === 0 ? 0 : lockedMs };
 }
 
 /** A transaction writes the service's tables, then the platform's, and the log last. */

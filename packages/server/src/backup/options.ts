@@ -1,5 +1,6 @@
 import { FlotillaError } from 'flotilla';
 import type { Databases } from 'flotilla/engine';
+import type { RunOptions } from 'flotilla/run';
 
 /** The location of an app's data, as for `run()`, and the observers of a copy. */
 export interface CopyOptions {
@@ -7,6 +8,8 @@ export interface CopyOptions {
 	readonly dataDir: string;
 	/** A database server. Default: the embedded databases in the directory. */
 	readonly databases?: Databases | undefined;
+	/** The further servers of sharded services. */
+	readonly shards?: RunOptions['shards'] | undefined;
 	/** For replicated databases, instead of `databases`: the data directories of the members on this machine. */
 	readonly memberDirs?: readonly string[] | undefined;
 	readonly signal?: AbortSignal | undefined;

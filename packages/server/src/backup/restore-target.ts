@@ -1,7 +1,7 @@
 import type { App, Service } from 'flotilla';
 import type { Database } from 'flotilla/engine';
 import { blockingMarks } from 'flotilla/internal';
-import type { AppDatabases } from 'flotilla/internal/run';
+import type { AppDatabases, ShardPlan } from 'flotilla/internal/run';
 import { removeMarks } from './marks.ts';
 import { fail } from './options.ts';
 import { PostgresReader } from './postgres/postgres-reader.ts';
@@ -23,8 +23,10 @@ export class RestoreTarget {
 	readonly service: Service;
 	readonly #database: Database;
 	readonly #directory: string;
+	readonly #shard: number;
 
-	constructor(app: App, opened: AppDatabases, database: Database) {
+	constructor(app: App, opened: AppDatabases, { database, shard }: ShardPlan) {
+		this.#shard = shard;
 		this.service = app.services.find(({ contract }) => contract.name === database.name) as Service;
 		this.#database = database;
 		this.#directory = opened.directoryOf(database.name);
@@ -49,6 +51,11 @@ export class RestoreTarget {
 			if (later !== undefined)
 				fail(
 					`The database of '${name}' has the migration '${later}', which is newer than the snapshot. Restore into a new data directory or new databases.`,
+				);
+			const [identity] = await recordsOf(reader, 'flotilla_identity');
+			if (identity !== undefined && identity.shard !== this.#shard)
+				fail(
+					`The database of '${name}' for shard ${this.#shard} is that of shard ${identity.shard}. Keep the numbers of the shards, or restore into new databases.`,
 				);
 			if (overwrite || head === undefined || applied.includes(blockingMarks.restoring.name)) return;
 			for (const table of replacedTables(await reader.tables(), head, skip)) {

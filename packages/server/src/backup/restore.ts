@@ -8,6 +8,7 @@ import {
 	type AppDatabases,
 	findAppData,
 	openAppDatabases,
+	type ShardPlan,
 	type StoredData,
 } from 'flotilla/internal/run';
 import { journalPath } from './crdt-files.ts';
@@ -23,8 +24,9 @@ import { type CopyOptions, type CopyResult, checkLocation, fail } from './option
 import { rejectIfInUse } from './postgres/session.ts';
 import { checkVersion, historyOf, planAsOf } from './restore-plan.ts';
 import { RestoreTarget } from './restore-target.ts';
+import { restoredShards } from './shards.ts';
 import { syncDirectory } from './snapshot/file.ts';
-import type { Head, ServiceHead } from './snapshot/format.ts';
+import { type Head, type ServiceHead, sourceName } from './snapshot/format.ts';
 import { RecordCursor } from './snapshot/record-cursor.ts';
 import { resultOf, verifiedHead } from './snapshot/verify.ts';
 import { checkSkipped, matchTables } from './table-match.ts';
@@ -41,6 +43,16 @@ export interface RestoreOptions extends CopyOptions {
 /** A host whose databases take the place of the embedded ones. */
 interface OnHost {
 	readonly host?: Host;
+}
+
+/** The databases of one shard. Shard 1 also has the services that are not sharded. */
+interface Part {
+	/** With only their entries. */
+	readonly head: Head;
+	readonly targets: ReadonlyMap<string, RestoreTarget>;
+	readonly plans: readonly ShardPlan[];
+	/** The names of the services that share a database. */
+	readonly neighbours: readonly (readonly string[])[];
 }
 
 interface Verified {
@@ -132,32 +144,47 @@ async function restoreDatabases(
 			`${member.directory.path} belongs to a member. Set 'members', or use a new data directory.`,
 		);
 	checkJournals(journals, options);
+	const shards = await restoredShards(app, head, { shards: databases && options.shards });
 	const warnings = [...head.warnings];
 	{
 		await using resources = new AsyncDisposableStack();
-		const opened = await openTarget(app, options, resources);
-		const targets = await checkedTargets(app, opened, {
-			head,
-			options,
-			sinceMs: databases && sinceMs,
-		});
-		const present = await pairingsOf(targets, head);
-		checkSkipped(present, skip);
-		// A database that is in use as it is must not get the mark of a restore that cannot succeed.
-		if (present.every(({ isMigrated }) => isMigrated)) matchTables(present, skip);
-		const plans = opened.plans.flatMap((planned) =>
-			head.services
-				.filter(({ name }) => name === planned.database.name)
-				.map((one) => planAsOf(one, planned)),
-		);
-		const neighbours = await opened.neighbours();
-		await opened.migrate(plans, historyOf(head));
+		const opened = await openTarget(app, { ...options, shards }, resources);
+		const parts: Part[] = [];
+		for (const [shard, plans] of Map.groupBy(opened.plans, (plan) => plan.shard)) {
+			const services = head.services.filter((one) => (one.shard ?? 1) === shard);
+			const own = { head: { ...head, services }, options, sinceMs: databases && sinceMs };
+			const targets = await checkedTargets(app, { ...opened, plans }, own);
+			const present = await pairingsOf(targets, own.head);
+			if (shard === 1) checkSkipped(present, skip);
+			// A database that is in use as it is must not get the mark of a restore that cannot succeed.
+			if (present.every(({ isMigrated }) => isMigrated)) matchTables(present, skip);
+			const asOf = plans.flatMap((planned) =>
+				services
+					.filter(({ name }) => name === planned.database.name)
+					.map((one) => ({ ...planAsOf(one, planned), shard })),
+			);
+			parts.push({
+				head: own.head,
+				targets,
+				plans: asOf,
+				neighbours: await opened.neighbours(plans),
+			});
+		}
+		if (parts.length === 0) checkSkipped([], skip);
+		const guarded = databases ? guardedAmong(parts, head) : [];
+		for (const [index, { head: own, plans }] of parts.entries()) {
+			const migrating = opened.migrate(plans, historyOf(own));
+			// The shards before it have their marks.
+			await (index === 0 ? migrating : migrating.catch(incomplete));
+		}
 		// A process may have started before the marks.
-		for (const { database } of options.overwrite && databases ? plans : [])
+		for (const { database } of options.overwrite && databases
+			? parts.flatMap((one) => one.plans)
+			: [])
 			await rejectIfInUse(database, sinceMs).catch(incomplete);
-		warnings.push(
-			...(await fill(targets, { file, head, journals, neighbours }, options).catch(incomplete)),
-		);
+		// Before the rows: a new guard rejects those of a tenant that is moving.
+		for (const plan of guarded) await opened.prepare(plan).catch(incomplete);
+		warnings.push(...(await fill(parts, { file, head, journals }, options).catch(incomplete)));
 	}
 	// Only now do the databases have the id of their data.
 	await using restored = await openAppDatabases(app, {
@@ -223,13 +250,13 @@ function keptJournals({ crdts }: Head, journals: readonly StoredData[]): readonl
 /** The data directory would reject a server that has lost its databases, so it is only locked then. */
 async function openTarget(
 	app: App,
-	{ dataDir, databases, host }: CopyOptions & OnHost,
+	{ dataDir, databases, shards = {}, host }: CopyOptions & OnHost,
 	resources: AsyncDisposableStack,
 ): Promise<AppDatabases> {
 	if (databases === undefined) return resources.use(await openAppDatabases(app, { dataDir, host }));
 	resources.use(await openAppDatabases(app, { dataDir, serve: [] }));
 	const scratch = resources.use(await mkdtempDisposable(join(tmpdir(), 'flotilla-restore-')));
-	return resources.use(await openAppDatabases(app, { dataDir: scratch.path, databases }));
+	return resources.use(await openAppDatabases(app, { dataDir: scratch.path, databases, shards }));
 }
 
 async function checkedTargets(
@@ -246,8 +273,9 @@ async function checkedTargets(
 	},
 ): Promise<ReadonlyMap<string, RestoreTarget>> {
 	const targets = new Map<string, RestoreTarget>();
-	for (const { database } of opened.plans) {
-		const target = new RestoreTarget(app, opened, database);
+	for (const plan of opened.plans) {
+		const { database } = plan;
+		const target = new RestoreTarget(app, opened, plan);
 		const own = head.services.find(({ name }) => name === database.name);
 		await target.check(own, options);
 		if (options.overwrite && sinceMs !== undefined) await rejectIfInUse(database, sinceMs);
@@ -265,27 +293,58 @@ async function pairingsOf(targets: ReadonlyMap<string, RestoreTarget>, { service
 	return pairings;
 }
 
-/** Returns warnings. @param neighbours The names of the services that share a database. */
+/**
+ * The databases that were shards in the snapshot, and have the tables of this version. Those of an earlier one may not fit the
+ * option `sharded`, and get their guards with their later migrations.
+ */
+function guardedAmong(parts: readonly Part[], whole: Head): readonly ShardPlan[] {
+	const hasRows = ({ tables }: ServiceHead, table: string): boolean =>
+		tables.some(({ name, rows }) => name === table && rows > 0);
+	return parts.flatMap(({ head, plans, targets }) =>
+		plans.filter(({ database: { name }, plan }) => {
+			const { service } = targets.get(name) as RestoreTarget;
+			if (!head.services.some((one) => one.name === name && hasRows(one, 'flotilla_identity')))
+				return false;
+			if (plan.service.length === service.migrations?.length) return true;
+			if (whole.services.some((one) => one.name === name && hasRows(one, 'flotilla_moves')))
+				fail(
+					`The snapshot has an unfinished move of '${name}'. Restore it with the version of the app that it came from, and end the move before you upgrade.`,
+				);
+			return false;
+		}),
+	);
+}
+
+/** Returns warnings. No database is released before all shards have their rows. */
 async function fill(
-	targets: ReadonlyMap<string, RestoreTarget>,
-	{
-		file,
-		head,
-		journals,
-		neighbours,
-	}: Verified & {
-		readonly journals: readonly StoredData[];
-		readonly neighbours: readonly (readonly string[])[];
-	},
+	parts: readonly Part[],
+	{ file, head, journals }: Verified & { readonly journals: readonly StoredData[] },
 	options: RestoreOptions,
 ): Promise<readonly string[]> {
-	const skipped = matchTables(await pairingsOf(targets, head), options.skip ?? []);
+	await using cursor = new RecordCursor(file, head.services.map(sourceName), options);
+	const warnings: string[] = [];
+	for (const part of parts) warnings.push(...(await fillPart(part, cursor, options)));
+	await removeJournals(head, journals);
+	await writeJournals(cursor, options.dataDir);
+	for (const { targets } of parts) for (const target of targets.values()) await target.release();
+	return warnings;
+}
+
+async function fillPart(
+	{ head, targets, neighbours }: Part,
+	cursor: RecordCursor,
+	{ skip = [] }: RestoreOptions,
+): Promise<readonly string[]> {
+	const skipped = matchTables(await pairingsOf(targets, head), skip);
 	const names = head.services.map(({ name }) => name);
-	await using cursor = new RecordCursor(file, names, options);
 	const load = ({ service }: RestoreTarget, writer: TableWriter): Promise<void> => {
 		const own = head.services[names.indexOf(service.contract.name)] as ServiceHead;
 		const batchesOf = (table: string) =>
-			cursor.batches(own.name, table, own.tables.find(({ name }) => name === table)?.rows ?? 0);
+			cursor.batches(
+				sourceName(own),
+				table,
+				own.tables.find(({ name }) => name === table)?.rows ?? 0,
+			);
 		return loadService(writer, { service, head: own, skipped, batchesOf });
 	};
 	const warnings: string[] = [];
@@ -294,9 +353,6 @@ async function fill(
 		const together = group.map((name) => targets.get(name) as RestoreTarget);
 		warnings.push(...(await RestoreTarget.replace(together, load)));
 	}
-	await removeJournals(head, journals);
-	await writeJournals(cursor, options.dataDir);
-	for (const target of targets.values()) await target.release();
 	return warnings;
 }
 

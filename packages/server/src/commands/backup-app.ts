@@ -14,7 +14,7 @@ import type { Flags } from '../config/flags.ts';
 import { exitCodes } from '../exit-codes.ts';
 import { type OpenProject, openProject } from '../project/open-project.ts';
 import { appDirOf, directoriesOf } from '../serve/data-directory.ts';
-import { databasesOf } from '../serve/database.ts';
+import { databasesOf, shardsOf } from '../serve/database.ts';
 import { isReplicated } from '../serve/part.ts';
 import { Interruption } from '../terminal/interruption.ts';
 import { printRows } from '../terminal/print-rows.ts';
@@ -159,7 +159,8 @@ async function locationOf(opened: OpenProject): Promise<CopyOptions> {
 	const { app, settings } = opened;
 	const dataDir = appDirOf(app, settings);
 	if (isReplicated(settings)) return { dataDir, memberDirs: memberDirsOf(opened) };
-	return { dataDir, databases: (await databasesOf(app, settings)) as Databases | undefined };
+	const databases = (await databasesOf(app, settings)) as Databases | undefined;
+	return { dataDir, databases, shards: databases && (await shardsOf(app, settings)) };
 }
 
 /** The directory of `member`, or without one those of all members under `flotilla up`. */

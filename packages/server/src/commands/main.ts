@@ -5,6 +5,7 @@ import { addMesh } from './mesh.ts';
 import { addMigrate } from './migrate.ts';
 import { addOperatorCommands } from './operator-commands.ts';
 import { addRun } from './run.ts';
+import { addShards } from './shards.ts';
 import { addUp } from './up.ts';
 
 /**
@@ -21,6 +22,7 @@ export function main(args: readonly string[], addMore?: (cli: Command) => void):
 		addRun(cli, appArguments);
 		addUp(cli);
 		addMigrate(cli);
+		addShards(cli);
 		addBackupCommands(cli);
 		addMesh(cli);
 		cli.commandsGroup('Operate a running app:');

@@ -7,10 +7,12 @@ import { migrateApp, type PendingMigration } from 'flotilla/internal/run';
 import { warnOfUnreadEnv } from '../config/env-file.ts';
 import type { Flags } from '../config/flags.ts';
 import { runLimitsOf } from '../config/limits.ts';
+import { furtherShards } from '../config/shards.ts';
 import { exitCodes } from '../exit-codes.ts';
 import { openProject } from '../project/open-project.ts';
 import { appDirOf } from '../serve/data-directory.ts';
-import { databasesOf } from '../serve/database.ts';
+import { databasesOf, shardsOf } from '../serve/database.ts';
+import { onShardText } from '../terminal/on-shard.ts';
 import { printRows } from '../terminal/print-rows.ts';
 import { quantity } from '../terminal/quantity.ts';
 import { table } from '../terminal/table.ts';
@@ -36,6 +38,12 @@ export async function migrate(
 		);
 	}
 	const { serve } = settings;
+	// Embedded databases have one shard, as under `flotilla dev`.
+	const shards = databases && (await shardsOf(app, settings));
+	if (databases !== undefined && app.services.some(({ sharded }) => sharded)) {
+		const { rejectUnconfiguredShards } = await import('../shards/sharded-services.ts');
+		await rejectUnconfiguredShards(app, { databases, serve, further: furtherShards(settings) });
+	}
 	const appDir = appDirOf(app, settings);
 	await using scratch = await mkdtempDisposable(join(tmpdir(), 'flotilla-migrate-'));
 	// A server needs no lock on the data directory, which the running version holds. A check creates no directory.
@@ -51,6 +59,7 @@ export async function migrate(
 			...directories,
 			...(serve && { serve }),
 			...(databases && { databases }),
+			...(shards && { shards }),
 		});
 		printRows(migrations, json, () => textOf(migrations, check));
 		return exitCodes.ok;
@@ -70,9 +79,13 @@ function wasUsed(appDir: string): boolean {
 	);
 }
 
-function textOf(migrations: readonly PendingMigration[], check: boolean): string {
+function textOf(migrations: Awaited<ReturnType<typeof migrateApp>>, check: boolean): string {
 	if (migrations.length === 0) return 'All databases are up to date.';
-	const rows = migrations.map((one) => [one.database, one.name, remarkOn(one)]);
+	const rows = migrations.map((one) => [
+		onShardText(one.database, one.shard),
+		one.name,
+		remarkOn(one),
+	]);
 	const count = migrations.filter(({ isBaselined }) => !isBaselined).length;
 	return `${table(rows)}\n${quantity(count, 'migration')} ${check ? 'would run' : 'ran'}.`;
 }

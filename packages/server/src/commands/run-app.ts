@@ -1,6 +1,7 @@
 import { formatAddress } from '../config/address.ts';
 import type { Settings } from '../config/config.ts';
 import type { Flags } from '../config/flags.ts';
+import { furtherShards } from '../config/shards.ts';
 import { projectOf } from '../project/project.ts';
 import { runProject } from '../project/run-project.ts';
 import type { Server } from '../serve/instance.ts';
@@ -54,9 +55,13 @@ function textOf(
 ): string {
 	const { name, address, operationsUrl, contracts } = fleet;
 	const what = gateway === undefined ? `${settings.serve} of ${name}` : name;
+	const shards = [1, ...furtherShards(settings)];
 	const lines = [
 		gateway && addressLines({ ...gatewayAddresses(gateway.url, contracts, settings), consoleUrl }),
 		address && `  Fleet    ${formatAddress(address)}`,
+		shards.length > 1 &&
+			settings.serve?.length !== 0 &&
+			`  Shard    ${settings.shard ?? 1} of ${shards.join(', ')}. Each needs its own process: use --shard, or \`flotilla up\`.`,
 		operationsUrl && `  Metrics  ${operationsUrl}/metrics`,
 	];
 	return `${what} runs in process ${id}, data in ${dataDir}\n\n${lines.filter(Boolean).join('\n')}\n`;

@@ -11,6 +11,7 @@ export const partFlags: readonly string[] = [
 	'members',
 	'protocol',
 	'serve',
+	'shard',
 	'listen',
 	'registry',
 	'zone',

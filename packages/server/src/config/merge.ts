@@ -1,5 +1,7 @@
 import { flagName } from './flags.ts';
+import { shardDatabases } from './options.ts';
 import { schema } from './schema.ts';
+import { shardOfVariable } from './shards.ts';
 import { suggestKey, suggestVariable } from './suggestions.ts';
 import { group, isObject, leavesOf, type Option, type ValueType } from './value-types.ts';
 
@@ -25,6 +27,8 @@ export class Merger {
 	readonly problems: string[] = [];
 	/** A later assignment replaces an earlier one. */
 	readonly #assignments = new Map<string, Assignment>();
+	/** The URLs from the environment, by number of the shard. */
+	readonly #shardUrls = new Map<string, unknown>();
 
 	addObject(values: unknown, origin: Origin): void {
 		if (isObject(values)) this.#addGroup(root, values, [], origin);
@@ -41,7 +45,17 @@ export class Merger {
 			});
 		}
 		for (const [name, value] of Object.entries(environment)) {
-			const meant = value === undefined ? undefined : suggestVariable(name);
+			if (value === undefined) continue;
+			const shard = shardOfVariable(name);
+			if (shard !== undefined) {
+				const [path, source] = [['shards', shard, 'databases'], `from ${name}`];
+				this.#shardUrls.set(
+					shard,
+					this.#checked(value, shardDatabases, path, { source, directory }),
+				);
+				continue;
+			}
+			const meant = suggestVariable(name);
 			if (meant === undefined) continue;
 			this.problems.push(`The environment variable ${name} is unknown. Did you mean ${meant}?`);
 		}
@@ -66,6 +80,10 @@ export class Merger {
 			const value =
 				type.options === undefined ? this.#valueOf(key, type) : this.#groupOf(key, type);
 			if ((value ?? fallback) !== undefined) merged[key] = value ?? fallback;
+		}
+		for (const [shard, databases] of this.#shardUrls) {
+			const shards = merged.shards as Readonly<Record<string, object>> | undefined;
+			merged.shards = { ...shards, [shard]: { ...shards?.[shard], databases } };
 		}
 		return merged;
 	}

@@ -259,3 +259,25 @@ test('paths in the file are relative to it, and others to the working directory'
 	);
 	assert.deepEqual([dataDir, tls?.privateKey], [resolve('d'), resolve('k.pem')]);
 });
+
+test('a variable gives a shard its server, and keeps its other options', async () => {
+	const environment = {
+		FLOTILLA_SHARD: '3',
+		FLOTILLA_SHARD_2_DATABASE: 'postgres://second/shop',
+		FLOTILLA_SHARD_3_DATABASE: 'file:/run/third',
+	};
+	const { shard, shards } = await read({ shards: { 2: { reserved: true } } }, { environment });
+	assert.equal(shard, 3);
+	assert.deepEqual(shards, {
+		2: { reserved: true, databases: 'postgres://second/shop' },
+		3: { databases: 'file:/run/third' },
+	});
+	for (const [name, value, problem] of [
+		['FLOTILLA_SHARD', '2', /'shard' is 2, which is not configured/],
+		['FLOTILLA_SHARD_1_DATABASE', 'postgres://a/b', /Shard 1 is on the server of 'databases'/],
+		['FLOTILLA_SHARD_02_DATABASE', 'postgres://a/b', /the numbers 1 to 1000/],
+		['FLOTILLA_SHARD_2_DATABASE', 'mysql://a/b', /from FLOTILLA_SHARD_2_DATABASE: expected/],
+		['FLOTILLA_DATABASE_2', 'postgres://a/b', /Did you mean FLOTILLA_SHARD_2_DATABASE/],
+	] as const)
+		assert.match(await problemsOf({}, { environment: { [name]: value } }), problem);
+});

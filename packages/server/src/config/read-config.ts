@@ -7,6 +7,7 @@ import { importConfigFile } from './config-file.ts';
 import { configNamed, type Flags } from './flags.ts';
 import { gatewayLimitsOf, runLimitsOf } from './limits.ts';
 import { Merger } from './merge.ts';
+import { problemsOfShards } from './shards.ts';
 
 /** The sources that override a `Config`. Each overrides those before it. */
 export interface ConfigSources {
@@ -48,7 +49,7 @@ export async function readConfigVersion(
 	const projectDir = file === undefined ? directory : dirname(file);
 	// `Settings` is generated from the schema by which the merger validates.
 	const settings = { projectDir, ...merger.merge() } as Settings;
-	rejectProblems([...merger.problems, ...conflictsOf(settings)]);
+	rejectProblems([...merger.problems, ...conflictsOf(settings), ...problemsOfShards(settings)]);
 	resolveLimits(runLimitsOf(settings));
 	resolveGatewayLimits(gatewayLimitsOf(settings));
 	return settings;

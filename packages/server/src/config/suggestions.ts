@@ -1,5 +1,6 @@
 import { editDistance, nearest } from 'flotilla/internal';
 import { schema, variableOf } from './schema.ts';
+import { shardVariable } from './shards.ts';
 import { leavesOf } from './value-types.ts';
 
 const PREFIX = 'FLOTILLA_';
@@ -36,6 +37,8 @@ export function suggestKey(path: readonly string[], siblings: readonly string[])
 export function suggestVariable(name: string): string | undefined {
 	const known = [...variables, ...OTHER_VARIABLES];
 	if (!name.startsWith(PREFIX) || known.includes(name)) return undefined;
+	const [, shard] = /^FLOTILLA_(?=.*(?:SHARD|DATABASE))\D*(\d+)\D*$/.exec(name) ?? [];
+	if (shard !== undefined) return shardVariable(shard);
 	const misspelled = known.filter(
 		(one) => Math.abs(one.length - name.length) <= 2 && editDistance(name, one) <= 2,
 	);

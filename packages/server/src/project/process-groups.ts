@@ -19,6 +19,17 @@ export interface ProcessGroup {
 	readonly memoryMiB: number;
 	readonly requestedCores: number;
 	readonly cpus: number;
+	/** Set if it has sharded services, and the app has several shards. */
+	readonly shard?: GroupShard;
+}
+
+/** The shard that a group serves. */
+export interface GroupShard {
+	readonly number: number;
+	/** The sharded services of the group. */
+	readonly services: readonly string[];
+	/** The entry of `processes` that it comes from. The group of shard 1 has its name and all its services. */
+	readonly entry: Pick<ProcessGroup, 'name' | 'hasGateway'>;
 }
 
 /** Where the databases of an app are. */
@@ -83,6 +94,42 @@ export function groupsOf(
 	return [...groups.filter((group) => group !== gateway), gateway];
 }
 
+/** One group for each service, and one for the gateway. */
+export function separateGroups(app: App): readonly ProcessGroup[] {
+	return [
+		...app.services.map(({ contract: { name } }) => groupOf(app, name, { serve: [name] })),
+		groupOf(app, 'gateway', { serve: [] }),
+	];
+}
+
+/**
+ * Repeats the sharded services of each group for each further shard, as `NAME-shard2`. The gateway stays last.
+ *
+ * @param further The numbers of the shards after shard 1.
+ */
+export function onShards(
+	app: App,
+	groups: readonly ProcessGroup[],
+	{ further, reject }: { readonly further: readonly number[]; readonly reject: Reject },
+): readonly ProcessGroup[] {
+	if (further.length === 0) return groups;
+	const sharded = app.services.flatMap((one) => (one.sharded ? one.contract.name : []));
+	if (sharded.length === 0) reject([], "'shards' is set, but no service has the option `sharded`.");
+	const all = groups.flatMap((entry): readonly ProcessGroup[] => {
+		const services = entry.services.filter((name) => sharded.includes(name));
+		if (services.length === 0) return [entry];
+		const copies = further.map((number) => {
+			const name = `${entry.name}-shard${number}`;
+			if (groups.some((other) => other.name === name))
+				reject([name], `Shard ${number} of '${entry.name}' has this name. Choose another.`);
+			const own = { name, services, databases: services, crdts: false, hasGateway: false };
+			return { ...entry, ...own, shard: { number, services, entry } };
+		});
+		return [{ ...entry, shard: { number: 1, services, entry } }, ...copies];
+	});
+	return all.toSorted((left, right) => Number(left.hasGateway) - Number(right.hasGateway));
+}
+
 /** Rejects a group whose instances would each have a separate database. */
 export function checkSqlite({ name, max, cpus, databases }: ProcessGroup, reject: Reject): void {
 	if (databases.length === 0 || max * cpus === 1) return;
@@ -137,7 +184,8 @@ function checkEntry(config: ProcessConfig, services: readonly string[], reject: 
 /** Labels have 63 characters, and Kubernetes adds 11 to the name of a StatefulSet. */
 const NAME_MAX = 52;
 
-function checkName(app: string, name: string, reject: Reject): void {
+/** Rejects a name of a group that Kubernetes does not take. */
+export function checkName(app: string, name: string, reject: Reject): void {
 	if (name === 'migrate')
 		reject([name], 'The job of the migrations has this name. Choose another.');
 	const most = NAME_MAX - app.length - 1;

@@ -16,10 +16,11 @@ export function directoriesOf(
 	app: App,
 	settings: Settings,
 ): { readonly dataDir: string; readonly appDir?: string } {
-	const { dataDir, serve, member, mesh } = settings;
+	const { dataDir, serve, member, mesh, shard = 1 } = settings;
 	const appDir = appDirOf(app, settings);
 	if (dataDir !== undefined && settings.appDir !== undefined) return { dataDir, appDir };
-	const name = member ?? (serve && (serve[0] ?? 'gateway'));
+	const part = member ?? (serve && (serve[0] ?? 'gateway'));
+	const name = shard === 1 ? part : `${part ?? 'app'}-shard${shard}`;
 	if (dataDir !== undefined || name === undefined) return { dataDir: appDir };
 	// The directory of an earlier start has the identity of the process, and its join token is used up.
 	if (member === undefined && mesh?.url !== undefined) return { dataDir: appDir };

@@ -8,7 +8,7 @@ import { gatewayLimitsOf, runLimitsOf } from '../config/limits.ts';
 import { lockPath, readLock, requireLocked } from '../project/lock-file.ts';
 import { CurrentVerifier } from './current-verifier.ts';
 import { directoriesOf } from './data-directory.ts';
-import { databasesOf } from './database.ts';
+import { databasesOf, shardsOf } from './database.ts';
 import { defined } from './defined.ts';
 import { followConfiguration } from './follow-configuration.ts';
 import { gatewayRulesOf, grpcOf } from './gateway-rules.ts';
@@ -40,6 +40,8 @@ export async function startInstance(launch: Launch): Promise<Server> {
 	const { app, settings } = launch;
 	requireLocked(app, settings);
 	const databases = await databasesOf(app, settings);
+	const { shard } = settings;
+	const shards = await shardsOf(app, settings, shard ?? 1);
 	await using opened = new AsyncDisposableStack();
 	// A member may wait long for its group, and would hold its share of the connections to a shared port until then.
 	const bindsLate = settings.reusePort === true && isReplicated(settings);
@@ -49,7 +51,7 @@ export async function startInstance(launch: Launch): Promise<Server> {
 	const telemetry = await telemetryOf(settings, dataDir);
 	const options = {
 		...directories,
-		...defined({ databases, telemetry: telemetry?.feature }),
+		...defined({ databases, shard, shards, telemetry: telemetry?.feature }),
 	};
 	const verifier = new CurrentVerifier();
 	const features = hasGateway(settings) ? [...app.features, verifier.feature] : app.features;

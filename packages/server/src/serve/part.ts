@@ -1,6 +1,7 @@
 import { fileRegistry, type Registry, type TransportOptions } from 'flotilla/run';
 import { addressOf } from '../config/address.ts';
 import type { Settings } from '../config/config.ts';
+import { furtherShards } from '../config/shards.ts';
 import { defined } from './defined.ts';
 
 /** Whether clients reach the app here. A process that runs only some of the services has no gateway. */
@@ -20,7 +21,8 @@ export function hasPeers(settings: Settings): boolean {
 	const { serve, mesh, transport, databases, cpus, reusePort = cpus > 1 } = settings;
 	if (isReplicated(settings) || (transport?.registry ?? serve ?? mesh?.url) !== undefined)
 		return true;
-	return databases !== undefined && (reusePort || transport?.listen !== undefined);
+	const hasShards = furtherShards(settings).length > 0;
+	return databases !== undefined && (reusePort || hasShards || transport?.listen !== undefined);
 }
 
 /** Returns `undefined` for a process that runs the whole app alone. */

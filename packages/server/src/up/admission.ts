@@ -2,13 +2,13 @@ import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { type App, FlotillaError, isFlotillaError } from 'flotilla';
 import { nodeHost } from 'flotilla/engine';
-import { checkData, checkOptions } from 'flotilla/internal/run';
+import { checkData, checkOptions, checkShards } from 'flotilla/internal/run';
 import { staticRegistry } from 'flotilla/run';
 import type { Settings } from '../config/config.ts';
 import { requireLocked } from '../project/lock-file.ts';
 import type { OpenProject } from '../project/open-project.ts';
 import { isOwn } from '../project/ownership.ts';
-import { databasesOf } from '../serve/database.ts';
+import { databasesOf, shardsOf } from '../serve/database.ts';
 import { defined } from '../serve/defined.ts';
 import { isReplicated } from '../serve/part.ts';
 import { adviseOn } from '../serve/port-in-use.ts';
@@ -76,6 +76,7 @@ export async function admitData(
 		return;
 	}
 	const databases = await databasesOf(app, settings);
+	checkShards(defined({ databases, shards: await shardsOf(app, settings) }), app.services);
 	try {
 		await checkData(app, { dataDir: appDir, ...defined({ databases }) });
 	} catch (error) {

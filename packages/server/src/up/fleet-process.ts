@@ -80,14 +80,15 @@ export async function replace(
 
 /** Whether all processes here that call its services have learned its address from the registry. */
 async function isKnown(
-	{ serves, endpoint }: ProcessStatus,
+	{ serves, shard, endpoint }: ProcessStatus,
 	fleet: string | undefined,
 ): Promise<boolean> {
 	// A registry may have another name for the host.
 	const port = endpoint?.slice(endpoint.lastIndexOf(':')) ?? '';
+	const names = serves.flatMap((name) => [name, `${name}#${shard}`]);
 	const callers = await statusOf(findOperationsPorts(fleet));
 	return callers.every(({ links }) => {
-		const known = links.filter(({ service }) => serves.includes(service));
+		const known = links.filter(({ service }) => names.includes(service));
 		return known.length === 0 || known.some((link) => link.endpoint.endsWith(port));
 	});
 }

@@ -1,7 +1,12 @@
 import { nearest } from 'flotilla/internal';
 import { INSTANCES_MAX } from '../config/options.ts';
 import type { OpenProject } from '../project/open-project.ts';
-import { checkSqlite, groupOf, type ProcessGroup } from '../project/process-groups.ts';
+import {
+	checkSqlite,
+	onShards,
+	type ProcessGroup,
+	separateGroups,
+} from '../project/process-groups.ts';
 import { CAN_SHARE_PORTS } from '../serve/workers.ts';
 import { UsageError } from '../usage-error.ts';
 
@@ -19,19 +24,20 @@ export interface Planned {
 /**
  * Plans the configured processes, or else one for each service. Those of the gateway come last.
  *
- * @param instances `products=3,orders=2..8`: other numbers of instances, or their bounds.
+ * @param instances `products=3,orders=2..8`: other numbers of instances, or their bounds. They hold for each shard,
+ *   unless it has its own: `orders-shard2=4`.
  * @throws {UsageError} A name is unknown, a number is out of range, or two instances have no common
  *   database.
  */
 export function planOf(
 	{ app, groups: configured, reject }: Pick<OpenProject, 'app' | 'groups' | 'reject'>,
 	instances: string | undefined,
-	hasServer: boolean,
+	{
+		hasServer,
+		further = [],
+	}: { readonly hasServer: boolean; readonly further?: readonly number[] },
 ): readonly Planned[] {
-	const groups = configured ?? [
-		...app.services.map(({ contract: { name } }) => groupOf(app, name, { serve: [name] })),
-		groupOf(app, 'gateway', { serve: [] }),
-	];
+	const groups = onShards(app, configured ?? separateGroups(app), { further, reject });
 	const counts = countsOf(instances);
 	const known = groups.map(({ name }) => name);
 	const unknown = counts.keys().find((name) => !known.includes(name));
@@ -41,7 +47,8 @@ export function planOf(
 		);
 	}
 	return groups.flatMap((given) => {
-		const wanted = { ...given, ...counts.get(given.name) };
+		const count = counts.get(given.name) ?? counts.get((given.shard?.entry ?? given).name);
+		const wanted = { ...given, ...count };
 		if (!hasServer) checkSqlite(wanted, reject);
 		const group =
 			wanted.hasGateway && !CAN_SHARE_PORTS ? { ...wanted, min: 1, max: 1, cpus: 1 } : wanted;

@@ -44,6 +44,7 @@ export function requestOf(
 			...flags,
 			...shiftedPorts(settings, instancesBefore(planned, plan)).flags,
 			serve: serveOf(group),
+			shard: `${group.shard?.number ?? 1}`,
 			cpus: `${group.cpus}`,
 			data: layout.dataOf(planned),
 			port: (gatewayUrl && new URL(gatewayUrl).port) || flags.port,

@@ -5,6 +5,7 @@ import { addressLines } from '../commands/addresses.ts';
 import type { Settings } from '../config/config.ts';
 import { warnOfUnreadEnv } from '../config/env-file.ts';
 import type { Flags } from '../config/flags.ts';
+import { furtherShards } from '../config/shards.ts';
 import { exitCodes } from '../exit-codes.ts';
 import { warnOfConnectionTotal } from '../project/connection-total.ts';
 import { type OpenProject, openProject } from '../project/open-project.ts';
@@ -15,6 +16,7 @@ import { runId, telemetryDirectory } from '../serve/telemetry.ts';
 import { Interruption } from '../terminal/interruption.ts';
 import { paint } from '../terminal/paint.ts';
 import { warn } from '../terminal/warn.ts';
+import { UsageError } from '../usage-error.ts';
 import { admitData, admitFleet } from './admission.ts';
 import { Autoscaling } from './autoscaling.ts';
 import { DownFile } from './down-file.ts';
@@ -64,9 +66,12 @@ export async function up({ path, flags, instances, json, tools }: UpRequest): Pr
 	const { settings, app } = opened;
 	await warnOfUnreadEnv(settings.projectDir);
 	const isGroup = isReplicated(settings);
+	const [hasServer, further] = [settings.databases !== undefined, furtherShards(settings)];
+	if (further.length > 0 && (isGroup || !hasServer))
+		throw new UsageError("Several shards need a server for shard 1 too. Set 'databases'.");
 	const plan = isGroup
 		? planMembers(opened, instances)
-		: planOf(opened, instances, settings.databases !== undefined);
+		: planOf(opened, instances, { hasServer, further });
 	const layout = layoutOf(opened);
 	const { root, fleetDir, dataOf } = layout;
 	// Rejects a malformed URL, and connects to nothing.

@@ -1,21 +1,35 @@
 import { mayConnect } from '@flotilla/mesh';
-import { PORTS, portsFrom } from '../release.ts';
+import { hostOf, PORTS, portsFrom, shardsHostOf } from '../release.ts';
 import { head, labelsOf, meshNamesOf, type Placed } from './cluster.ts';
 
 /** Returns the objects that let traffic reach a group, and keep other traffic out. */
 export function networkOf(placed: Placed): readonly object[] {
 	const { group } = placed;
-	return [peerService(placed), ...(group.hasGateway ? routeOf(placed) : []), policyOf(placed)];
+	return [...peerServices(placed), ...(group.hasGateway ? routeOf(placed) : []), policyOf(placed)];
 }
 
-function peerService(placed: Placed): object {
+function peerServices(placed: Placed): readonly object[] {
+	const { release, group } = placed;
+	const [own, ofAll] = [hostOf(release, group), shardsHostOf(release, group)];
+	const selectors = new Map([[own, labelsOf(placed)]]);
+	if (ofAll !== undefined && group.shard?.number === 1) {
+		// Pods had this label before there were shards, so the name lists them throughout a rollout.
+		const label = `flotilla.service/${group.shard.services[0]}`;
+		selectors.set(ofAll, { 'app.kubernetes.io/part-of': release.app, [label]: 'true' });
+	}
+	return [...selectors].map(([name, selector]) => peerService(placed, name, selector));
+}
+
+function peerService(placed: Placed, name: string, selector: object): object {
+	const service = head('v1', 'Service', placed);
 	return {
-		...head('v1', 'Service', placed),
+		...service,
+		metadata: { ...service.metadata, name },
 		spec: {
 			clusterIP: 'None',
 			// A process is ready only when it reaches the others, which may wait for it in turn.
 			publishNotReadyAddresses: true,
-			selector: labelsOf(placed),
+			selector,
 			ports: peerPorts(placed).map((port) => ({ name: `tcp-${port}`, port })),
 		},
 	};

@@ -137,7 +137,7 @@ function podOf(placed: Placed): object {
 
 function processOf(placed: Placed): object {
 	const { release, group } = placed;
-	const container = containerOf(release, group);
+	const container = containerOf(release, group, secretsOf(release, group));
 	const variables = Object.entries({
 		...variablesOf(release, group),
 		...operationsVariables(release, group),
@@ -207,6 +207,7 @@ export function containerOf(
 	}: Pick<Placed['group'], 'cpus' | 'requestedCores' | 'memoryMiB'> & {
 		readonly hasGateway?: boolean;
 	},
+	secrets: readonly string[] = secretsOf(release),
 ): Record<'env' | 'envFrom', readonly object[]> & Record<string, unknown> {
 	const memory = `${memoryMiB}Mi`;
 	return {
@@ -214,7 +215,7 @@ export function containerOf(
 		image: release.image,
 		// The secret may have settings of services, too. Without the named keys, no container starts.
 		envFrom: [{ secretRef: { name: release.app } }],
-		env: secretsOf(release).map((key) =>
+		env: secrets.map((key) =>
 			// It overrides `envFrom`. With the token, a captured service could read the data of all.
 			key === ADMIN_TOKEN && !hasGateway
 				? { name: key, value: '' }

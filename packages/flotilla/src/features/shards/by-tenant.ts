@@ -1,7 +1,16 @@
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { rejectUnknownOptions } from '../../errors/unknown-options.ts';
+import type { ShardTools } from '../../service/shard-tools.ts';
 import type { Sharding } from '../../service/sharding.ts';
 import { shards } from './feature.ts';
+import { problemsOfService, rejectProblems } from './model/service-rules.ts';
+import { prepareShard } from './runner/prepare.ts';
+
+const tools: ShardTools = {
+	check: (service, app, dialect) =>
+		rejectProblems(service.contract.name, problemsOfService(service, app, dialect)),
+	prepare: prepareShard,
+};
 
 /** How the tables of a sharded service belong to tenants. */
 export interface ByTenantOptions {
@@ -35,7 +44,14 @@ export function byTenant(options: ByTenantOptions = {}): Sharding {
 			'byTenant() takes a name as `column`, and lists of names as `unsharded` and `uniquePerShard`.';
 		throw new FlotillaError('FLOTILLA_SERVICE_INVALID', message);
 	}
-	return { '~flotilla': 'sharding', '~feature': shards, column, unsharded, uniquePerShard };
+	return {
+		'~flotilla': 'sharding',
+		'~feature': shards,
+		'~tools': tools,
+		column,
+		unsharded,
+		uniquePerShard,
+	};
 }
 
 function areNames(list: unknown): boolean {

@@ -1,7 +1,8 @@
 // A snapshot is gzip of JSON lines: a head, the records of each service in turn, and the SHA-256 of all those lines.
 import { z } from 'zod';
 
-export const FORMAT = 1;
+/** Format 2 adds the databases of further shards. A snapshot without any has format 1, which earlier versions read. */
+export const FORMAT = 2;
 
 /** A number is an integer within 53 bits, or a boolean. A value of another type is the text that PostgreSQL gives it. */
 export type Value =
@@ -32,6 +33,8 @@ export interface Sequence {
 
 export interface ServiceHead {
 	readonly name: string;
+	/** Absent on shard 1, and for a service that is not sharded. */
+	readonly shard?: number | undefined;
 	readonly dialect: 'sqlite' | 'postgres';
 	readonly migrations: readonly {
 		readonly owner: string;
@@ -61,7 +64,7 @@ export interface Head {
 	readonly crdts: readonly string[];
 }
 
-/** Rows of a table, or a line of the journal of a service's CRDTs. */
+/** Rows of a table, whose `service` is a result of `sourceName`, or a line of the journal of a service's CRDTs. */
 export type SnapshotRecord =
 	| { readonly service: string; readonly table: string; readonly rows: readonly Row[] }
 	| { readonly service: string; readonly crdt: string };
@@ -71,7 +74,7 @@ const service = z.string().regex(/^[a-z][a-z0-9-]*$/);
 const integer = z.string().regex(/^-?\d{1,19}$/);
 
 export const headSchema: z.ZodType<Head> = z.object({
-	flotillaSnapshot: z.literal(FORMAT),
+	flotillaSnapshot: z.literal([1, FORMAT]),
 	app: service,
 	takenAt: z.iso.datetime(),
 	lockedMs: z.number(),
@@ -79,6 +82,7 @@ export const headSchema: z.ZodType<Head> = z.object({
 	services: z.array(
 		z.object({
 			name: service,
+			shard: z.int().min(2).optional(),
 			dialect: z.enum(['sqlite', 'postgres']),
 			migrations: z.array(
 				z.object({
@@ -119,9 +123,14 @@ const isValue = (value: unknown): boolean =>
 const row = z.custom<Row>((given) => Array.isArray(given) && given.every(isValue));
 
 export const recordSchema: z.ZodType<SnapshotRecord> = z.union([
-	z.object({ service, table: name, rows: z.array(row) }),
+	z.object({ service: name, table: name, rows: z.array(row) }),
 	z.object({ service, crdt: z.string() }),
 ]);
+
+/** Names a database of a snapshot: `orders`, or `orders#2` on a further shard. */
+export function sourceName({ name, shard = 1 }: Pick<ServiceHead, 'name' | 'shard'>): string {
+	return shard === 1 ? name : `${name}#${shard}`;
+}
 
 export function integerValue(value: bigint | string): Value {
 	return Number.isSafeInteger(Number(value)) ? Number(value) : { integer: String(value) };

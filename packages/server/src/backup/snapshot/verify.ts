@@ -1,6 +1,6 @@
 import { type CopyOptions, type CopyResult, fail } from '../options.ts';
 import { readSnapshot } from './file.ts';
-import type { Head } from './format.ts';
+import { type Head, sourceName } from './format.ts';
 
 type Observers = Pick<CopyOptions, 'signal' | 'onProgress'>;
 
@@ -17,11 +17,13 @@ export async function verifiedHead(file: string, { signal, onProgress }: Observe
 	const records = readSnapshot(file, (share) => onProgress?.({ phase: 'verifying', share }));
 	const head = (await records.next()).value as Head;
 	const damaged = (problem: string): never => fail(`${file} is damaged: ${problem}.`);
-	if (new Set(head.services.map(({ name }) => name)).size < head.services.length)
+	if (new Set(head.services.map(sourceName)).size < head.services.length)
 		damaged('it lists a service twice');
 	// A restore reads the records in the order of the head.
-	const missing = head.services.flatMap(({ name: service, tables }) =>
-		tables.filter(({ rows }) => rows !== 0).map((table) => ({ service, ...table })),
+	const missing = head.services.flatMap((one) =>
+		one.tables
+			.filter(({ rows }) => rows !== 0)
+			.map((table) => ({ service: sourceName(one), ...table })),
 	);
 	for await (const record of records) {
 		signal?.throwIfAborted();

@@ -58,8 +58,16 @@ export function onOwnShard<Options extends ShardChoice>(
 	const main = options.databases as Databases;
 	const isSharded = (name: string): boolean =>
 		services.some(({ contract, sharded }) => contract.name === name && sharded !== undefined);
+	/** By whether they are sharded: the databases that may share the connections to one server. */
+	const neighbours = new Map<boolean, readonly string[]>();
 	const databases: Databases = {
-		open: (name, how) => (isSharded(name) ? own : main).open(name, how),
+		open: (name, how) => {
+			const isOwn = isSharded(name);
+			const together = neighbours.getOrInsertComputed(isOwn, () =>
+				(how.together ?? []).filter((other) => isSharded(other) === isOwn),
+			);
+			return (isOwn ? own : main).open(name, { ...how, together });
+		},
 		// A data directory records one place for each service. The home shard knows the identities of the others.
 		inspect: async (name, declaration) =>
 			isSharded(name) ? undefined : main.inspect?.(name, declaration),

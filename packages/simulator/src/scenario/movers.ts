@@ -31,7 +31,7 @@ export interface MoversParts {
 	readonly onError: (error: unknown) => void;
 }
 
-/** What an operator wants. It outlives the process of the command. */
+/** The wish of an operator. It outlives the process of the command. */
 interface Order {
 	readonly tenant: string;
 	readonly to: number;

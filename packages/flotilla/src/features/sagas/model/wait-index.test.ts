@@ -6,7 +6,7 @@ import { firstEnd } from './waits.ts';
 
 const name = fc.constantFrom('a', 'b', 'c');
 
-test('the wait that ends first among the candidates ends first among all', () => {
+test('the wait that ends first among the candidates ends first among all', async () => {
 	const wait = fc.record({
 		signals: fc.uniqueArray(name, { maxLength: 2 }),
 		untilMs: fc.oneof(fc.nat(8), fc.constant(Infinity)),
@@ -14,7 +14,7 @@ test('the wait that ends first among the candidates ends first among all', () =>
 	});
 	const signals = fc.array(fc.record({ name, atMs: fc.nat(8) }), { maxLength: 6 });
 	const losers = fc.func(fc.constantFrom(false, false, true));
-	fc.assert(
+	await fc.assert(
 		fc.property(fc.array(wait, { maxLength: 30 }), signals, losers, (given, sent, hasLost) => {
 			let open: BegunWait[] = given.map((one, step) => ({ ...one, step: `${step}` }));
 			let queued = sent.map((one, number) => ({ ...one, number, value: '' }));
@@ -41,7 +41,7 @@ test('the wait that ends first among the candidates ends first among all', () =>
 	);
 });
 
-test('ending a wait looks at a few others, however many are open', () => {
+test('ending a wait looks at a few others, however many are open', async () => {
 	let looks = 0;
 	const index = new WaitIndex();
 	for (let step = 0; step < 4_000; step++) {

@@ -17,12 +17,12 @@ export const bench: Bench = {
 	url: import.meta.url,
 	about: [
 		'A command of one of 400 tenants inserts a row and emits an event. Each shard has its own PostgreSQL server and one process, and the callers are in a further process.',
-		'The servers share the cores of one machine, so a slow server is made the limit in another way: each flush takes 10 ms, no commands share a commit, and a process has five connections. That shows whether the shards wait for each other, not what a real server can do.',
+		'The servers share the cores of one machine, so a slow server is made the limit in another way: each flush takes 40 ms, no commands share a commit, and a process has five connections. With a faster flush, the cores would limit four shards. This shows whether the shards wait for each other, not what a real server can do.',
 	],
 	unit: 'commands/s',
 	concurrencies: [CALLERS],
 	// The first call of a tenant writes to the map.
-	plan: { rounds: 5, roundMs: 2_000, warmUpMs: 4_000, warmUpOperations: 800 },
+	plan: { rounds: 3, roundMs: 5_000, warmUpMs: 4_000, warmUpOperations: 800 },
 	latencyUnit: 'ms',
 	subjects: Object.entries(variants).map(([variant, options]) => ({
 		id: variant,

@@ -26,7 +26,7 @@ export function shardsSubject({
 	return startWithScratch(false, async ({ directory }) => {
 		await using opened = new AsyncDisposableStack();
 		const servers = await privateServers(opened);
-		const settings = variant.isServerBound ? ['commit_delay=10000', 'commit_siblings=0'] : [];
+		const settings = variant.isServerBound ? ['commit_delay=40000', 'commit_siblings=0'] : [];
 		const urls: string[] = [];
 		while (urls.length < shards) urls.push((await servers.start(settings)).url);
 		const setup = { ...variant, urls, directory };

@@ -142,6 +142,21 @@ test('a start names each table and feature that cannot be sharded', async () => 
 	);
 });
 
+test('the version that is not sharded returns after a rejected start, and while there is one shard', async () => {
+	using directory = mkdtempDisposableSync(join(tmpdir(), 'shards-'));
+	const sql = 'create table a (tenant text not null, id text primary key)';
+	const plain = app('things', [
+		service(Empty, { migrations: [{ name: '0001', sql }] }, () => ({})),
+	]);
+	const start = async (one: App) =>
+		(await started(one, { dataDir: directory.path })).disposeAsync();
+	await start(plain);
+	await assert.rejects(start(withTables(sql)), /lacks tenant/);
+	await start(plain);
+	await start(withTables(sql, { uniquePerShard: ['a'] }));
+	await start(plain);
+});
+
 test('a wrong list of shards is rejected before any server is asked', async () => {
 	const databases = postgres({ url: () => assert.fail('it was asked') });
 	const cases = [

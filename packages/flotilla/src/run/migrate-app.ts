@@ -43,7 +43,6 @@ export async function migrateApp(
 	options: MigrateOptions,
 ): Promise<readonly (PendingMigration & { readonly shard?: number })[]> {
 	await using opened = await openAppDatabases(app, options);
-	// After the migrations of shards, the version that was not sharded could no longer start either.
 	for (const { database } of opened.plans) {
 		const service = app.services.find(({ contract }) => contract.name === database.name);
 		if (service) shardToolsOf(service)?.check(service, app, database.dialect);

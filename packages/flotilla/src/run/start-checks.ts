@@ -14,7 +14,9 @@ export function startChecks(parts: FeatureParts): FeatureInstance {
 	const cancellation = new Cancellation();
 	const checks: (() => Promise<void>)[] = [];
 	return {
-		implemented({ contract: { name: service }, needs }, { on = {} }) {
+		implemented({ contract: { name: service }, needs, sharded }, { on = {} }) {
+			// The record of an event is on the shard of its tenant.
+			if (sharded !== undefined) return;
 			for (const [need, handlers = {}] of Object.entries(on)) {
 				const emitter = needs[need] as Contract;
 				for (const { name, address: event } of emitter.events.values()) {

@@ -12,6 +12,7 @@ import { readTables } from '../store/catalogue.ts';
 import { adoptPlaced, findTenants } from '../store/census.ts';
 import { advanceGate, closeGate, readGate, strangersGate } from '../store/gates.ts';
 import { placeTenants, readPlacement, readShards, saveShard } from '../store/map.ts';
+import { excludeUnsharded } from '../store/migrations.ts';
 import { readSubscriptions } from '../store/subscriptions.ts';
 import { rejectSharedSagas } from './prepare.ts';
 
@@ -81,6 +82,7 @@ export class Home {
 		await this.#rejectUnshardedInstances();
 		await database.snapshot((session) => rejectSharedSagas(session, database.name));
 		await closeGate(database, strangersGate, COUNTING);
+		await database.transaction(excludeUnsharded, 'read-committed');
 		const { dialect } = database;
 		const sharding = service.sharded as Sharding;
 		const tenants = await database.exclusive(async (session) => {

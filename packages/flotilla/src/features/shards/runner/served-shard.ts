@@ -12,6 +12,7 @@ import type { Gate } from '../model/move-life.ts';
 import type { MappedShard, Placement } from '../model/placement.ts';
 import { addGate, type GateKey, gateOf, readGate } from '../store/gates.ts';
 import { type Identity, readIdentity, readShards, saveHomeId, saveShard } from '../store/map.ts';
+import { excludeUnsharded } from '../store/migrations.ts';
 import { addSubscriptions } from '../store/subscriptions.ts';
 import { Home } from './home.ts';
 import { prepareShard } from './prepare.ts';
@@ -56,8 +57,10 @@ export class ServedShard {
 	async prepare(): Promise<void> {
 		const { database, shard } = this.#parts;
 		this.#identity = await prepareShard({ ...this.#parts, shard: shard.number });
-		if (this.#home !== undefined)
-			await database.transaction((session) => saveShard(session, this.#entry), 'read-committed');
+		await database.transaction(async (session) => {
+			await excludeUnsharded(session);
+			if (this.#home !== undefined) await saveShard(session, this.#entry);
+		}, 'read-committed');
 	}
 
 	get hasJoined(): boolean {

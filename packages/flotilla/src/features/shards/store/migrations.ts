@@ -1,4 +1,6 @@
 import type { Migration } from '../../../database/migrations/migration.ts';
+import { sql } from '../../../database/statements/sql.ts';
+import type { SqlSession } from '../../../host/database.ts';
 
 /**
  * Each shard has its identity, and the gates of `gates.ts`. `flotilla_strangers` has no rows: an insert fails a transaction.
@@ -7,8 +9,6 @@ import type { Migration } from '../../../database/migrations/migration.ts';
  */
 const tables: Migration = {
 	name: 'flotilla-0096-shards',
-	// A version that does not know shards would serve tenants whose rows are elsewhere.
-	compatible: false,
 	sql: `
 create table flotilla_identity (shard bigint primary key, id text not null, home_id text, map_version bigint not null);
 create table flotilla_tenants (name text primary key, state text not null, version bigint not null);
@@ -47,3 +47,13 @@ create index concurrently if not exists flotilla_sagas_by_tenant on flotilla_sag
 };
 
 export const shardsMigrations: readonly Migration[] = [tables, indexes];
+
+/**
+ * Once a service has a second shard, keeps versions that are not sharded from starting: they would serve tenants whose rows
+ * are elsewhere. Until then they may return, as after a start that has rejected the tables.
+ */
+export async function excludeUnsharded(session: SqlSession): Promise<void> {
+	await session.query(sql`
+		update flotilla_migrations set compatible = 0 where name = ${tables.name} and compatible = 1
+			and exists (select 1 from flotilla_gates where name = 'strangers' and state <> 'open')`);
+}

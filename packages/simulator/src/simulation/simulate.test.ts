@@ -134,11 +134,8 @@ test('all processes of a machine have its name, as instances keep theirs over re
 		world.faults.crash('rows-1');
 		world.faults.restart('rows-1');
 		await untilHeldBy(2);
-		// The dispatcher of a process adds its own identifier.
-		assert.deepEqual(
-			new Set([...holders].map((one) => one.replace(/\/[^/]*$/, ''))),
-			new Set(['rows-1']),
-		);
+		// A dispatcher holds its lease as `horizon/NAME/ID`, where the id is that of its process.
+		assert.deepEqual(new Set([...holders].map((one) => one.split('/')[1])), new Set(['rows-1']));
 	});
 	assert.deepEqual(failures, []);
 });

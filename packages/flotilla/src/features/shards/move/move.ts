@@ -221,6 +221,9 @@ class Mover {
 			);
 			if (state === 'planned') {
 				await this.#pass((passage) => copyEarlierRecords(passage, this.#source.rows));
+				// A closed gate fails the schedule that the move waits for, and its backoff grows with each attempt of the move.
+				const running = await findDueSchedule([source, target]);
+				if (running !== undefined) return { schedule: running };
 				this.#report('hold');
 				for (const database of [source, target]) await closeGate(database, schedulesGate, version);
 				const schedule = await findDueSchedule([source, target]);

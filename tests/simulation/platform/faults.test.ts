@@ -14,6 +14,7 @@ import { faults } from 'flotilla/internal';
 import { Bank } from './bank/contracts.ts';
 import { atRandom } from './rewinds/rewinds.sim.ts';
 import { projections } from './scores/scores.sim.ts';
+import { movingTenants } from './shards/shards.sim.ts';
 import { wallets } from './wallets/wallets.sim.ts';
 
 /** Transfers money four times a second for the whole time of the faults, and ignores failures. */
@@ -140,6 +141,12 @@ const inFleet: Partial<Readonly<Record<FaultName, Check>>> = {
 	'database.slow-statement': strikes,
 	'database.crash': ({ record }) => assert.match(record.text, /the database machine \S+ stops/),
 	'database.rewind': ({ record }) => assert.match(record.text, /the standby of \S+ falls behind/),
+	'shard.move': ({ afterwards }) =>
+		assert.ok(afterwards.some(({ kind, text }) => kind === 'move' && text.includes("'clean'"))),
+	'shard.mover-crash': ({ afterwards }) =>
+		assert.ok(afterwards.some(({ kind, machine }) => kind === 'start' && machine === 'mover-1')),
+	'shard.rival-mover': ({ afterwards }) =>
+		assert.ok(afterwards.some(({ kind, machine }) => kind === 'move' && machine === 'mover-2')),
 	'point.reply-lost': strikes,
 	'point.delivery-repeated': strikes,
 	'point.delivery-late': strikes,
@@ -152,6 +159,9 @@ const inFleet: Partial<Readonly<Record<FaultName, Check>>> = {
 /** Simulations with what a fault strikes, where the fleet has none. */
 const special: Readonly<Record<string, Simulation>> = {
 	'database.rewind': atRandom,
+	'shard.move': movingTenants,
+	'shard.mover-crash': movingTenants,
+	'shard.rival-mover': movingTenants,
 	'point.outcome-unsent': wallets,
 	'point.projection-rebuilt': projections,
 };
@@ -193,6 +203,9 @@ const knownSeeds: Partial<Readonly<Record<string, number>>> = {
 	'database.crash': 3,
 	'database.rewind': 6,
 	'network.reset': 5,
+	'shard.move': 18,
+	'shard.mover-crash': 4,
+	'shard.rival-mover': 3,
 	'point.reply-lost': 8,
 	'point.delivery-repeated': 2,
 	'point.delivery-late': 3,

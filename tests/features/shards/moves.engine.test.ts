@@ -1,12 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { app, contract, type Migration, service } from 'flotilla';
 import { abortMove, type MoveParts, type MoveStep, moveTenant } from 'flotilla/internal/shards';
-import { byTenant } from 'flotilla/shards';
-import { z } from 'zod';
 import { until } from '../telemetry/testing-telemetry.ts';
 import { Accounts, bank, callerOf } from './testing-bank.ts';
 import { assertBooks, Shards, withoutPostgres } from './testing-shards.ts';
+import { Things, things } from './testing-things.ts';
 
 const skip = withoutPostgres;
 const steps: readonly MoveStep[] = ['hold', 'fence', 'pack', 'copy', 'switch', 'clean', 'release'];
@@ -154,25 +152,6 @@ test('a schedule serves a moving tenant once for each of its times', { skip }, a
 	await until(async () => (await sofar()).length >= expected.length);
 	assert.deepEqual(await sofar(), expected);
 });
-
-const Things = contract('things', {
-	version: 1,
-	commands: { run: { input: z.object({ statement: z.string() }), auth: 'user' } },
-});
-
-function things(sql: string, options?: Parameters<typeof byTenant>[0]) {
-	const migrations: Migration[] = [{ name: '0001', sql: { sqlite: '', postgres: sql } }];
-	return app('things', [
-		service(Things, { migrations, sharded: byTenant(options) }, ({ tx }) => ({
-			commands: {
-				run: ({ statement }) =>
-					tx(async (t) => {
-						for (const one of statement.split(';')) await t.query(one);
-					}),
-			},
-		})),
-	]);
-}
 
 test('rows arrive exactly, whatever their types, keys and triggers', { skip }, async () => {
 	await using shards = new Shards(2);

@@ -43,13 +43,8 @@ export class Shards implements AsyncDisposable {
 				: given;
 	}
 
-	engineOf(shard: number) {
-		const { urls, prefix } = this.places;
-		return postgres({
-			url: urls[shard - 1] as string,
-			layout: 'schema',
-			prefix: `${prefix}${shard}_`,
-		});
+	engineOf(shard: number, url = this.places.urls[shard - 1] as string) {
+		return postgres({ url, layout: 'schema', prefix: `${this.places.prefix}${shard}_` });
 	}
 
 	/** Starts a process, which is ready when the emitters and the home shard run too. */

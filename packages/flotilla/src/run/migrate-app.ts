@@ -14,7 +14,7 @@ import { closeDatabases, openDatabases } from './open-databases.ts';
 import { resolveLimits } from './resolve-limits.ts';
 import { servedServices } from './run.ts';
 import type { RunOptions } from './run-options.ts';
-import { checkShards, shardNumbers } from './shard-options.ts';
+import { checkShards, shardNumbers, siblingsOf } from './shard-options.ts';
 import { Storage } from './storage.ts';
 import type { StoredData } from './stored-data.ts';
 
@@ -161,7 +161,8 @@ export async function openAppDatabases(
 			(await neighboursAmong(among)).map((group) => group.map(({ database }) => database.name)),
 		prepare: async ({ database, shard }) => {
 			const service = services.find(({ contract }) => contract.name === database.name);
-			if (service) await shardToolsOf(service)?.prepare({ service, database, shard, host });
+			const parts = { database, shard, host, siblings: siblingsOf(app, options) };
+			if (service) await shardToolsOf(service)?.prepare({ service, ...parts });
 		},
 		record: () => storage.record(directory),
 		[Symbol.asyncDispose]: () => kept.disposeAsync(),

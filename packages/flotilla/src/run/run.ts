@@ -127,7 +127,7 @@ async function start(
 			observers: observersOf(options, secretFiles),
 			lockStore: options.lockStore,
 			lanes: options.lanes,
-			shard: ownShardOf(options),
+			shard: ownShardOf(app, options),
 			codeVersion: options.codeVersion,
 			otherDirectories: storage.otherDirectories,
 			app,

@@ -2,9 +2,11 @@ import { FlotillaError } from '../errors/flotilla-error.ts';
 import { rejectUnknownOptions } from '../errors/unknown-options.ts';
 import type { Databases } from '../host/database.ts';
 import { homeShard } from '../host/registry.ts';
+import type { App } from '../service/app.ts';
 import { isDatabaseGroup } from '../service/database-group.ts';
 import type { OwnShard } from '../service/feature.ts';
 import type { Service } from '../service/service.ts';
+import type { Siblings } from '../service/shard-tools.ts';
 import type { RunOptions } from './run-options.ts';
 
 type ShardChoice = Pick<RunOptions, 'databases' | 'shard' | 'shards'>;
@@ -17,8 +19,16 @@ export function shardNumbers({ shards = {} }: Pick<RunOptions, 'shards'>): reado
 	return [...new Set([homeShard, ...Object.keys(shards).map(Number)])].sort((a, b) => a - b);
 }
 
-export function ownShardOf({ shard = homeShard, shards }: ShardChoice): OwnShard {
-	return { number: shard, isReserved: shards?.[shard]?.reserved === true };
+/** Returns `undefined` if there is one shard. */
+export function siblingsOf({ services }: App, options: ShardChoice): Siblings | undefined {
+	const server = options.databases as Databases;
+	return shardNumbers(options).length > 1 ? { services, server } : undefined;
+}
+
+export function ownShardOf(app: App, options: ShardChoice): OwnShard {
+	const { shard = homeShard, shards } = options;
+	const isReserved = shards?.[shard]?.reserved === true;
+	return { number: shard, isReserved, siblings: siblingsOf(app, options) };
 }
 
 /** @throws {FlotillaError} `FLOTILLA_CONFIGURATION` */

@@ -19,6 +19,7 @@ import type { UnitOfWork } from '../work/unit-of-work.ts';
 import type { App } from './app.ts';
 import type { Call } from './environment.ts';
 import type { AnyImplementation, Service } from './service.ts';
+import type { Siblings } from './shard-tools.ts';
 import type { Feature } from './uses.ts';
 
 /** The argument of `feature()`. */
@@ -168,6 +169,8 @@ export type FeatureFactory = (parts: FeatureParts) => FeatureInstance;
 
 /** The shard that a process serves of its sharded services. */
 export interface OwnShard {
+	/** For a new service, which takes over their map. */
+	readonly siblings?: Siblings | undefined;
 	readonly number: number;
 	/** Whether it gets only the tenants that an operator moves there. */
 	readonly isReserved: boolean;

@@ -1,7 +1,13 @@
-import type { Database, Dialect } from '../host/database.ts';
+import type { Database, Databases, Dialect } from '../host/database.ts';
 import type { Host } from '../host/host.ts';
 import type { App } from './app.ts';
 import type { Service } from './service.ts';
+
+/** All services of an app that has several shards, and the server of its home shard. */
+export interface Siblings {
+	readonly services: readonly Service[];
+	readonly server: Databases;
+}
 
 /** The parts of the optional feature of shards that a tool needs to migrate. */
 export interface ShardTools {
@@ -13,6 +19,7 @@ export interface ShardTools {
 		readonly database: Database;
 		readonly shard: number;
 		readonly host: Host;
+		readonly siblings: Siblings | undefined;
 	}): Promise<unknown>;
 }
 

@@ -1,13 +1,13 @@
 import type { Service } from 'flotilla';
 import { type Database, type Databases, nodeHost } from 'flotilla/engine';
-import type { MoveParts } from 'flotilla/internal/shards';
+import { type MoveParts, openShard } from 'flotilla/internal/shards';
 import { warnOfUnreadEnv } from '../config/env-file.ts';
 import type { Flags } from '../config/flags.ts';
 import { furtherShards } from '../config/shards.ts';
 import { openProject } from '../project/open-project.ts';
 import { databasesOf, shardsOf } from '../serve/database.ts';
 import { UsageError } from '../usage-error.ts';
-import { openShard, unconfiguredShard } from './sharded-services.ts';
+import { unconfiguredShard } from './sharded-services.ts';
 
 /** The app that a command names. */
 export interface NamedApp {

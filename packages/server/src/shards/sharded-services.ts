@@ -1,24 +1,7 @@
-import { type App, FlotillaError, type Service, sql } from 'flotilla';
-import type { Database, Databases } from 'flotilla/engine';
-import { readMap } from 'flotilla/internal/shards';
+import { type App, FlotillaError } from 'flotilla';
+import type { Databases } from 'flotilla/engine';
+import { openShard, readMap } from 'flotilla/internal/shards';
 import { shardVariable } from '../config/shards.ts';
-
-/** Opens the database of a sharded service, and creates nothing. Returns `undefined` if it lacks the tables of shards. */
-export async function openShard(
-	{ contract: { name }, database: declaration }: Service,
-	server: Databases,
-	opened: AsyncDisposableStack,
-): Promise<Database | undefined> {
-	if ((await server.inspect?.(name, declaration))?.id === undefined) return undefined;
-	const database = opened.adopt(
-		await server.open(name, { directory: '', declaration, isTool: true }),
-		(one) => one.close(),
-	);
-	const { rows } = await database.snapshot((session) =>
-		session.query(sql`select 1 as found where to_regclass('flotilla_identity') is not null`),
-	);
-	return rows.length > 0 ? database : undefined;
-}
 
 /** The error of a command that would leave out a shard of the map. */
 export function unconfiguredShard(service: string, shard: number): FlotillaError {

@@ -3,7 +3,14 @@
 
 import { sql } from 'flotilla';
 import type { Dialect, SqlRow, SqlStatement } from 'flotilla/engine';
-import { literal, quoted, type Sharding, text, tupleOf } from 'flotilla/internal/shards';
+import {
+	literal,
+	quoted,
+	type Sharding,
+	tenantColumnOf,
+	text,
+	tupleOf,
+} from 'flotilla/internal/shards';
 import { beginsWith, isSyntax, nameOf } from 'flotilla/internal/sql';
 import { namesIn, parsedSql } from '../database/parsed-sql.ts';
 import { rejectCheck } from './check-mistakes.ts';
@@ -43,7 +50,7 @@ const packedTenants = sql`select name from flotilla_tenants where state = 'packe
 export function mergedShards(
 	shards: readonly Query[],
 	dialect: Dialect,
-	{ column, unsharded }: Sharding,
+	sharding: Sharding,
 ): Query {
 	const [first] = shards as [Query];
 	return (statement) => {
@@ -51,11 +58,12 @@ export function mergedShards(
 			JSON.stringify(namesIn(parsedSql(statement.strings).tokens)),
 		);
 		const relations = shards.map((query) => relationsOf(query(catalogue)));
-		const named = [...(relations[0] ?? [])].filter(([name]) => !unsharded.includes(name));
+		const named = [...(relations[0] ?? [])].filter(([name]) => !sharding.unsharded.includes(name));
 		if (named.length === 0) return first(statement);
 		const departed = shards.map((query) => departedFrom(query, shards));
 		const tables = named.map(([name, relation]) => {
 			requireReplaceable(statement, name, relation);
+			const column = tenantColumnOf(name, sharding);
 			const shares = shards.flatMap((query, index): Share | [] => {
 				const { schema } = relations[index]?.get(name) ?? {};
 				if (schema === undefined) return [];

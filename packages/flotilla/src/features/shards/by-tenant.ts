@@ -16,7 +16,12 @@ const tools: ShardTools = {
 export interface ByTenantOptions {
 	/** The column that has the tenant in each table. It must be `not null`, and part of every key. Default: `tenant`. */
 	readonly column?: string;
-	/** The tables without tenants, such as a list of countries. Each shard has its own copy, which migrations fill, and no move touches. */
+	/** By table: its column with the tenant, if that has another name. For the table of the tenants themselves, it is the id. */
+	readonly columns?: Readonly<Record<string, string>>;
+	/**
+	 * The tables without tenants, such as a list of countries. Each shard has its own copy, which no move touches. So migrations
+	 * and schedules may write them, but no work of a tenant.
+	 */
 	readonly unsharded?: readonly string[];
 	/**
 	 * The tables whose keys may lack the tenant, because their values are random. Only each shard enforces such a key, and a
@@ -35,13 +40,15 @@ export interface ByTenantOptions {
 export function byTenant(options: ByTenantOptions = {}): Sharding {
 	rejectUnknownOptions('byTenant', options, {
 		column: true,
+		columns: true,
 		unsharded: true,
 		uniquePerShard: true,
 	});
-	const { column = 'tenant', unsharded = [], uniquePerShard = [] } = options;
-	if (![[column], unsharded, uniquePerShard].every(areNames)) {
+	const { column = 'tenant', columns = {}, unsharded = [], uniquePerShard = [] } = options;
+	const named = Object(columns) === columns && !Array.isArray(columns) && Object.values(columns);
+	if (![[column], named, unsharded, uniquePerShard].every(areNames)) {
 		const message =
-			'byTenant() takes a name as `column`, and lists of names as `unsharded` and `uniquePerShard`.';
+			'byTenant() takes a name as `column`, a name for each table as `columns`, and lists of names as `unsharded` and `uniquePerShard`.';
 		throw new FlotillaError('FLOTILLA_SERVICE_INVALID', message);
 	}
 	return {
@@ -49,6 +56,7 @@ export function byTenant(options: ByTenantOptions = {}): Sharding {
 		'~feature': shards,
 		'~tools': tools,
 		column,
+		columns,
 		unsharded,
 		uniquePerShard,
 	};

@@ -9,6 +9,7 @@ import {
 	type ServedCall,
 } from '../../service/feature.ts';
 import type { AnyImplementation, Service } from '../../service/service.ts';
+import type { Sharding } from '../../service/sharding.ts';
 import type { Feature } from '../../service/uses.ts';
 import { checkServes } from '../../transport/discovery/check-serves.ts';
 import { checkingPeer, type PeerHandler } from '../../transport/handlers.ts';
@@ -55,7 +56,10 @@ class Shards implements FeatureInstance {
 			const { database } = unit;
 			rejectProblems(name, problemsOfService(service, app, database.dialect));
 			const served = new ServedShard({ ...parts, service, database, shard });
-			const fence = new Fence(served, database, shard.number);
+			const fence = new Fence(served, database, {
+				shard: shard.number,
+				sharding: service.sharded as Sharding,
+			});
 			unit.fence = fence;
 			this.#served.set(name, served);
 			this.#fences.set(name, fence);
@@ -100,7 +104,9 @@ class Shards implements FeatureInstance {
 			run: () => served.join().then(joined.resolve),
 			retryDelayMs: shardLimits.joinIntervalMs,
 			onError: (error) => {
-				const isFinal = isFlotillaError(error, 'FLOTILLA_DATA_MISMATCH');
+				const isFinal =
+					isFlotillaError(error, 'FLOTILLA_DATA_MISMATCH') ||
+					isFlotillaError(error, 'FLOTILLA_SERVICE_INVALID');
 				if (isFinal) joined.reject(error);
 				if (reported === String(error)) return;
 				reported = String(error);

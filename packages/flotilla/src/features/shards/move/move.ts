@@ -10,7 +10,7 @@ import type { Sharding } from '../../../service/sharding.ts';
 import { bareMessage } from '../../../transport/error-body.ts';
 import { shardLimits } from '../limits.ts';
 import { type Move, type MoveState, stateOfMove } from '../model/move-life.ts';
-import { problemsOfTables, type Table, tenantTables } from '../model/table-rules.ts';
+import { misspellingOf, problemsOfTables, type Table, tenantTables } from '../model/table-rules.ts';
 import { readTables } from '../store/catalogue.ts';
 import {
 	advanceGate,
@@ -20,6 +20,7 @@ import {
 	schedulesGate,
 	switchGate,
 } from '../store/gates.ts';
+import { missingGuards } from '../store/guards.ts';
 import {
 	beginMove,
 	endMove,
@@ -29,8 +30,9 @@ import {
 	readShards,
 	settleMove,
 } from '../store/map.ts';
+import { checkReferences, handleAsCopies, rejectCachedSequences } from './copies.ts';
 import { findDueSchedule } from './due-schedules.ts';
-import { deleteParcels, pack, unpack } from './parcels.ts';
+import { countParcels, deleteParcels, pack, unpack } from './parcels.ts';
 import type { MoveProgress, MoveStep } from './progress.ts';
 import {
 	copyEarlierRecords,
@@ -38,7 +40,6 @@ import {
 	copyRows,
 	countRows,
 	deleteRows,
-	handleAsCopies,
 	type Passage,
 	type TenantRows,
 } from './tenant-rows.ts';
@@ -162,7 +163,7 @@ class Mover {
 			return {
 				database,
 				all,
-				rows: { tenant: move.tenant, column: sharding.column, dialect, tables, records },
+				rows: { tenant: move.tenant, dialect, tables, records },
 			};
 		};
 		return new Mover(parts, move, await sideOf(move.source), await sideOf(move.target));
@@ -179,13 +180,22 @@ class Mover {
 	async check(): Promise<void> {
 		const { tenant, source, target } = this.#move;
 		const { name, dialect } = this.#source.database;
+		const sharding = this.#parts.service.sharded as Sharding;
 		const shapes = [];
 		for (const { database, all, rows } of [this.#source, this.#target]) {
-			const [problem] = problemsOfTables(all, this.#parts.service.sharded as Sharding);
+			const [problem] = problemsOfTables(all, sharding);
 			if (problem !== undefined) reject(problem);
-			if (rows.tables.some(({ isGuarded }) => !isGuarded))
-				reject(`A table of '${name}' is new. Run \`flotilla migrate\` first.`, temporary);
-			await database.exclusive((session) => handleAsCopies(session, rows));
+			const misspelling = misspellingOf(tenant, rows.tables);
+			if (misspelling !== undefined) reject(`To move, ${misspelling}.`);
+			if (missingGuards(all, sharding, dialect).length > 0)
+				reject(
+					`A table of '${name}' is new. Run \`flotilla migrate\` first, with the newest version.`,
+					temporary,
+				);
+			await database.exclusive(async (session) => {
+				await handleAsCopies(session, rows);
+				await rejectCachedSequences(session, rows);
+			});
 			const migrations = await database.snapshot(readMigrations);
 			shapes.push(
 				JSON.stringify([migrations, rows.tables.map((one) => [one.name, one.columns.toSorted()])]),
@@ -233,6 +243,7 @@ class Mover {
 			await closeGate(source, gateOf(tenant), version);
 			this.#report('pack');
 			await this.#pack();
+			this.#expectedRows += await source.snapshot((session) => countParcels(session, this.#move));
 			this.#report('copy');
 			await this.#pass((passage) => this.#arrive(passage));
 			return undefined;
@@ -322,6 +333,7 @@ class Mover {
 		await handleAsCopies(passage.source, from);
 		await handleAsCopies(passage.target, to);
 		await copyRows(passage, from, to);
+		await checkReferences(passage.target, to);
 		await copyRecords(passage, from);
 		await unpack(passage, this.#move, from.dialect);
 		if (this.#parts.service.contract.events.size === 0) return;
@@ -356,7 +368,7 @@ class Mover {
 		this.#parts.onProgress?.({
 			step,
 			copiedRows: this.#copiedRows,
-			expectedRows: this.#expectedRows,
+			expectedRows: Math.max(this.#expectedRows, this.#copiedRows),
 		});
 	}
 

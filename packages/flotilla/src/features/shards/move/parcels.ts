@@ -3,7 +3,7 @@
 
 import { storedId, tenantMark } from '../../../context/tenant-ids.ts';
 import { tenantInSql } from '../../../database/migrations/tenant-ids.ts';
-import type { Dialect, ScriptSession } from '../../../host/database.ts';
+import type { Dialect, ScriptSession, SqlSession } from '../../../host/database.ts';
 import type { Move } from '../model/move-life.ts';
 import type { Table } from '../model/table-rules.ts';
 import { columnList, literal, pagesOf, text, tupleOf } from '../store/sql-text.ts';
@@ -75,6 +75,11 @@ export async function unpack(
 			copied(page.length);
 		}
 	}
+}
+
+export async function countParcels(session: SqlSession, { version }: Move): Promise<number> {
+	const query = `select count(*) as count from flotilla_parcels where version = ${version}`;
+	return Number((await session.query(text(query))).rows[0]?.count);
 }
 
 export function deleteParcels(session: ScriptSession, { version }: Move): Promise<void> {

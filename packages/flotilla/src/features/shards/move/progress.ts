@@ -16,6 +16,6 @@ export type MoveStep = 'plan' | 'hold' | 'fence' | 'pack' | 'copy' | 'switch' | 
 export interface MoveProgress {
 	readonly step: MoveStep;
 	readonly copiedRows: number;
-	/** Counted before the pause, so the tenant may have more or fewer by then. */
+	/** An estimate, which grows when jobs, sagas and waiting events turn up. */
 	readonly expectedRows: number;
 }

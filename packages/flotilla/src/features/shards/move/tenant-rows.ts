@@ -1,6 +1,5 @@
-import { FlotillaError } from '../../../errors/flotilla-error.ts';
 import type { Dialect, ScriptSession } from '../../../host/database.ts';
-import type { Table } from '../model/table-rules.ts';
+import type { Table, TenantTable } from '../model/table-rules.ts';
 import { tenantOfScope } from '../store/census.ts';
 import {
 	columnList,
@@ -16,8 +15,7 @@ import {
 export interface TenantRows {
 	readonly tenant: string;
 	readonly dialect: Dialect;
-	readonly column: string;
-	readonly tables: readonly Table[];
+	readonly tables: readonly TenantTable[];
 	/** `flotilla_once` */
 	readonly records: Table;
 }
@@ -29,35 +27,14 @@ export interface Passage {
 	readonly copied: (rows: number) => void;
 }
 
-/** A type such as `citext` or `uuid` may equate tenants that differ. */
-function isOfTenant({ tenant, column, dialect }: TenantRows): string {
-	const [name, value] = [quoted(column), literal(tenant, dialect)];
-	return `${name} = ${value} and cast(${name} as text) = ${value}`;
-}
-
-/** Makes sure that a transaction sees all rows, and that the service's triggers do not take a copy for a change. */
-export async function handleAsCopies(session: ScriptSession, rows: TenantRows): Promise<void> {
-	const triggers = rows.tables.flatMap(({ name, triggers }) =>
-		triggers.map((one) => `${one} on ${name}`),
-	);
-	const reject = (cause?: unknown): never => {
-		const remedy =
-			rows.dialect === 'sqlite'
-				? 'SQLite cannot switch it off, so simulate moves on PostgreSQL.'
-				: 'To switch it off, the role needs a right: GRANT SET ON PARAMETER session_replication_role.';
-		const message = `The trigger ${triggers[0]} would run for each row that moves. ${remedy}`;
-		throw new FlotillaError('FLOTILLA_MOVE_REJECTED', message, { cause });
-	};
-	if (rows.dialect === 'sqlite') return triggers.length > 0 ? reject() : undefined;
-	// A policy then fails a statement instead of hiding rows from it.
-	await session.script('set local row_security = off; set constraints all deferred');
-	if (triggers.length > 0)
-		await session.script('set local session_replication_role = replica').catch(reject);
+/** The rows of a table that are the tenant's, for `from`. */
+export function rowsIn(table: TenantTable, { tenant, dialect }: TenantRows): string {
+	return `${sourceOf(table, dialect)} where ${quoted(table.column)} = ${literal(tenant, dialect)}`;
 }
 
 export async function countRows(session: ScriptSession, rows: TenantRows): Promise<number> {
 	const counts = [
-		...rows.tables.map((table) => `${sourceOf(table, rows.dialect)} where ${isOfTenant(rows)}`),
+		...rows.tables.map((table) => rowsIn(table, rows)),
 		`flotilla_once where tenant = ${literal(rows.tenant, rows.dialect)}`,
 	];
 	let total = 0;
@@ -89,7 +66,7 @@ export async function copyRows(passage: Passage, from: TenantRows, to: TenantRow
 			lastInserts.push(`insert into ${into} select * from pg_temp.${staged}`);
 			into = `pg_temp.${staged}`;
 		}
-		const query = `select ${tupleOf(table.columns, dialect)} as item from ${sourceOf(table, dialect)} where ${isOfTenant(from)}`;
+		const query = `select ${tupleOf(table.columns, dialect)} as item from ${rowsIn(table, from)}`;
 		for await (const page of pagesOf(source, query, dialect)) {
 			await target.script(`insert into ${into} values ${page.join(',')}`);
 			passage.copied(page.length);
@@ -137,9 +114,7 @@ export async function copyEarlierRecords(
 
 export async function deleteRows(session: ScriptSession, rows: TenantRows): Promise<void> {
 	const { tables, tenant, dialect } = rows;
-	const deletes = tables.map(
-		(table) => `delete from ${sourceOf(table, dialect)} where ${isOfTenant(rows)}`,
-	);
+	const deletes = tables.map((table) => `delete from ${rowsIn(table, rows)}`);
 	await runTogether(session, deletes, dialect);
 	await session.script(`delete from flotilla_once where tenant = ${literal(tenant, dialect)}`);
 }

@@ -24,10 +24,11 @@ export async function copyWaitingEvents(
 ): Promise<void> {
 	const isOwn = text(hasOrigin(tenant, dialect));
 	const { rows } = await source.query(sql`
+		with readers as (select reader, position from flotilla_readers where events is null or events <> '{}')
 		select entry, reader from (
-			select entry, log.position, reader from flotilla_log as log join flotilla_readers as readers on log.position > readers.position
-			where log.position > (select min(position) from flotilla_readers) and ${isOwn}
-			union select entry, log.position, reader from flotilla_log as log, flotilla_readers where log.position is null and ${isOwn}
+			select entry, log.position, reader from flotilla_log as log join readers on log.position > readers.position
+			where log.position > (select min(position) from readers) and ${isOwn}
+			union select entry, log.position, reader from flotilla_log as log, readers where log.position is null and ${isOwn}
 			union select entry, log.position, reader from flotilla_parked as parked join flotilla_log as log
 				on log.ordering_key = parked.ordering_key and log.position >= parked.position where ${isOwn}
 			union select entry, log.position, reader from flotilla_missed as missed join flotilla_log as log

@@ -5,9 +5,17 @@ import { FlotillaError, isFlotillaError } from '../../../errors/flotilla-error.t
 import { redirectIn, wrongShard } from '../../../errors/wrong-shard.ts';
 import type { Database, SqlSession } from '../../../host/database.ts';
 import { homeShard } from '../../../host/registry.ts';
+import type { Sharding } from '../../../service/sharding.ts';
 import { assignRecord } from '../../../work/idempotency-store.ts';
 import type { EnterFence, FencedRun, TenantFence } from '../../../work/tenant-fence.ts';
-import { gateOf, isStrangerError, passGate, readGate, schedulesGate } from '../store/gates.ts';
+import {
+	gateOf,
+	isStrangerError,
+	keepUnsharded,
+	passGate,
+	readGate,
+	schedulesGate,
+} from '../store/gates.ts';
 import type { ServedShard } from './served-shard.ts';
 
 type Acting = Pick<Context, 'principal' | 'isShardWide'>;
@@ -23,10 +31,16 @@ export class Fence implements TenantFence {
 	readonly shard: number;
 	readonly #served: ServedShard;
 	readonly #database: Database;
+	readonly #hasUnsharded: boolean;
 	/** The tenant that each call or delivery for nobody has named. Its later transactions, such as that for its error, stay with it. */
 	readonly #named = new WeakMap<Context, string | null>();
 
-	constructor(served: ServedShard, database: Database, shard: number) {
+	constructor(
+		served: ServedShard,
+		database: Database,
+		{ shard, sharding }: { readonly shard: number; readonly sharding: Sharding },
+	) {
+		this.#hasUnsharded = sharding.unsharded.length > 0 && database.dialect === 'postgres';
 		this.#served = served;
 		this.#database = database;
 		this.shard = shard;
@@ -120,6 +134,7 @@ export class Fence implements TenantFence {
 				const tenant = this.#tenantOf(context);
 				if (!tenant) return this.#requireHome();
 				passGate(session, gateOf(tenant), this.#database.dialect);
+				if (this.#hasUnsharded) keepUnsharded(session);
 				// A retry follows that tenant, so the record must too.
 				if (isForNobody && record !== undefined) assignRecord(session, record, tenant);
 			},
@@ -201,10 +216,9 @@ export class Fence implements TenantFence {
 
 	#explained(error: unknown): unknown {
 		if (!isStrangerError(error)) return error;
-		return this.#crossShard(
-			'a transaction cannot write the rows of a tenant that is not on its shard',
-			error,
-		);
+		const reason = 'a transaction cannot write the rows of a tenant that is not on its shard';
+		const further = this.#hasUnsharded ? ', and only a schedule can write an unsharded table' : '';
+		return this.#crossShard(reason + further, error);
 	}
 
 	#withoutSql(session: SqlSession): SqlSession {

@@ -1,16 +1,28 @@
 import { singleStatement } from '../../../database/session/single-statement.ts';
 import { FlotillaError } from '../../../errors/flotilla-error.ts';
-import type { Database, SqlRow } from '../../../host/database.ts';
+import type { Database, SqlRow, SqlSession } from '../../../host/database.ts';
 import type { Host } from '../../../host/host.ts';
 import { homeShard } from '../../../host/registry.ts';
 import type { Service } from '../../../service/service.ts';
 import type { Sharding } from '../../../service/sharding.ts';
 import type { Peers } from '../../../transport/discovery/peers.ts';
 import { type MappedShard, type Placement, shardForNew } from '../model/placement.ts';
-import { tenantTables } from '../model/table-rules.ts';
+import { rejectProblems } from '../model/service-rules.ts';
+import {
+	problemsOfPolicies,
+	problemsOfTables,
+	type TenantTable,
+	tenantTables,
+} from '../model/table-rules.ts';
 import { readTables } from '../store/catalogue.ts';
 import { adoptPlaced, findTenants } from '../store/census.ts';
-import { advanceGate, closeGate, readGate, strangersGate } from '../store/gates.ts';
+import {
+	advanceGate,
+	closeGate,
+	readGate,
+	strangersGate,
+	strangersVersions,
+} from '../store/gates.ts';
 import { placeTenants, readPlacement, readShards, saveShard } from '../store/map.ts';
 import { excludeUnsharded } from '../store/migrations.ts';
 import { readSubscriptions } from '../store/subscriptions.ts';
@@ -22,9 +34,6 @@ interface HomeParts {
 	readonly host: Host;
 	readonly peers: Peers;
 }
-
-/** The versions of the gate of strangers: while the tenants are counted, and once the map has them all. */
-const [COUNTING, COUNTED] = [1, 2];
 
 /** The map of a service, in an instance of its home shard. */
 export class Home {
@@ -76,19 +85,17 @@ export class Home {
 
 	/** Keeps all tenants that have data on this shard. New ones come here too, until a second shard is open. */
 	async #count(): Promise<void> {
-		const { service, database } = this.#parts;
+		const { database } = this.#parts;
 		const gate = await database.snapshot((session) => readGate(session, strangersGate));
-		if (gate?.version === COUNTED) return;
+		if (gate?.version === strangersVersions.counted) return;
 		await this.#rejectUnshardedInstances();
 		await database.snapshot((session) => rejectSharedSagas(session, database.name));
-		await closeGate(database, strangersGate, COUNTING);
+		await database.snapshot((session) => this.#readableTables(session));
+		await closeGate(database, strangersGate, strangersVersions.counting);
 		await database.transaction(excludeUnsharded, 'read-committed');
-		const { dialect } = database;
-		const sharding = service.sharded as Sharding;
-		const tenants = await database.exclusive(async (session) => {
-			const tables = tenantTables(await readTables(session, dialect, service.database), sharding);
-			return findTenants(session, tables, { ...sharding, dialect });
-		});
+		const tenants = await database.exclusive(async (session) =>
+			findTenants(session, await this.#readableTables(session), database.dialect),
+		);
 		for (let first = 0; first < tenants.length; first += 1_000) {
 			const some = tenants.slice(first, first + 1_000);
 			await database.transaction(
@@ -98,8 +105,22 @@ export class Home {
 		}
 		await database.exclusive(async (session) => {
 			await adoptPlaced(session);
-			await advanceGate(session, strangersGate, { state: 'closed', version: COUNTED });
+			await advanceGate(session, strangersGate, {
+				state: 'closed',
+				version: strangersVersions.counted,
+			});
 		});
+	}
+
+	/** @throws {FlotillaError} `FLOTILLA_SERVICE_INVALID`: the census would miss tenants. */
+	async #readableTables(session: SqlSession): Promise<readonly TenantTable[]> {
+		const { service, database } = this.#parts;
+		const sharding = service.sharded as Sharding;
+		const all = await readTables(session, database.dialect, service.database);
+		const tables = tenantTables(all, sharding);
+		const problems = [...problemsOfTables(all, sharding), ...problemsOfPolicies(tables)];
+		rejectProblems(database.name, problems);
+		return tables;
 	}
 
 	/** An instance of a version that was not sharded would respond for any tenant from this shard's rows. */

@@ -4,14 +4,22 @@ import type { Database, ScriptSession, SqlSession } from '../../../host/database
 import type { Host } from '../../../host/host.ts';
 import { homeShard } from '../../../host/registry.ts';
 import type { Service } from '../../../service/service.ts';
+import type { Siblings } from '../../../service/shard-tools.ts';
 import type { Sharding } from '../../../service/sharding.ts';
 import { rejectProblems } from '../model/service-rules.ts';
-import { problemsOfTables, type Table, tenantTables } from '../model/table-rules.ts';
+import {
+	problemsOfPolicies,
+	problemsOfTables,
+	type TenantTable,
+	tenantTables,
+} from '../model/table-rules.ts';
 import { readTables } from '../store/catalogue.ts';
 import { findSharedSaga } from '../store/census.ts';
 import { addGate, readGate, schedulesGate, strangersGate } from '../store/gates.ts';
-import { findStranger, missingGuards } from '../store/guards.ts';
+import { addGuards, findStranger, missingGuards } from '../store/guards.ts';
 import { type Identity, insertIdentity, readIdentity, saveShard } from '../store/map.ts';
+import { acceptVersion, readStanding } from '../store/versions.ts';
+import { inheritMap, readSiblingMaps } from './inherited-map.ts';
 
 /** The migrated database of a sharded service, and the shard that it is meant to be. */
 export interface PreparedParts {
@@ -19,6 +27,7 @@ export interface PreparedParts {
 	readonly database: Database;
 	readonly shard: number;
 	readonly host: Pick<Host, 'clock' | 'random'>;
+	readonly siblings?: Siblings | undefined;
 }
 
 /**
@@ -27,19 +36,26 @@ export interface PreparedParts {
  *
  * @throws {FlotillaError} `FLOTILLA_SERVICE_INVALID`; `FLOTILLA_DATA_MISMATCH`: the database is another shard.
  */
-export async function prepareShard(parts: PreparedParts): Promise<Identity> {
-	const { database } = parts;
+export async function prepareShard(
+	parts: PreparedParts,
+): Promise<{ readonly identity: Identity; readonly tables: readonly TenantTable[] }> {
+	const { service, database, shard, siblings } = parts;
 	const seen = await database.snapshot((session) => inspect(session, parts));
-	if (seen.identity !== undefined && seen.guards.length === 0) return seen.identity;
+	if (seen.identity !== undefined && seen.isAccepted && seen.guards.length === 0)
+		return { identity: seen.identity, tables: seen.tables };
+	const isFounding = seen.identity === undefined && shard === homeShard;
+	const inherited = isFounding && siblings ? await readSiblingMaps(service, siblings) : undefined;
 	return database.exclusive(async (session) => {
-		const { identity, tables, guards } = await inspect(session, parts);
+		const { identity, isAccepted, tables, guards } = await inspect(session, parts);
 		if (identity === undefined) await found(session, parts);
-		// A trigger that waits for a table makes all its other users wait.
-		if (database.dialect === 'postgres') await session.script("set local lock_timeout = '3s'");
-		for (const statement of guards) await session.script(statement);
+		if (!isAccepted) await acceptVersion(session, service);
+		await addGuards(session, guards, database.dialect);
+		const added = tables.filter(({ name }) => guards.some(({ table }) => table.name === name));
 		if ((await readGate(session, strangersGate))?.state !== 'open')
-			await rejectStrangers(session, tables, parts);
-		return (await readIdentity(session)) as Identity;
+			await rejectStrangers(session, added, parts);
+		if (identity === undefined && inherited?.size)
+			await inheritMap(session, inherited, { tables, dialect: database.dialect });
+		return { identity: (await readIdentity(session)) as Identity, tables };
 	});
 }
 
@@ -52,12 +68,19 @@ async function inspect(session: SqlSession, { service, database, shard }: Prepar
 		throw new FlotillaError('FLOTILLA_DATA_MISMATCH', message);
 	}
 	const all = await readTables(session, dialect, service.database);
-	rejectProblems(name, problemsOfTables(all, sharding));
-	const tables = tenantTables(all, sharding);
+	const { isAccepted, isOlder } = await readStanding(session, service);
+	const problems = problemsOfTables(all, sharding);
+	// Otherwise the problems are those of tables that a newer version or an operator has added. They reject moves, but no restart.
+	if (!isAccepted && !isOlder) rejectProblems(name, problems);
 	// An embedded database is the only shard.
-	const guards =
-		kind === 'embedded' ? [] : await missingGuards(session, tables, { ...sharding, dialect });
-	return { identity, tables, guards };
+	const mayGuard = kind !== 'embedded' && !isOlder && problems.length === 0;
+	const guards = mayGuard ? missingGuards(all, sharding, dialect) : [];
+	return {
+		identity,
+		isAccepted: isAccepted || isOlder,
+		tables: tenantTables(all, sharding),
+		guards,
+	};
 }
 
 async function found(session: SqlSession, { database, shard, host }: PreparedParts): Promise<void> {
@@ -79,14 +102,12 @@ export async function rejectSharedSagas(session: SqlSession, service: string): P
 
 async function rejectStrangers(
 	session: ScriptSession,
-	tables: readonly Table[],
-	{ service, database: { name, dialect }, shard }: PreparedParts,
+	tables: readonly TenantTable[],
+	{ database: { name, dialect }, shard }: PreparedParts,
 ): Promise<void> {
-	for (const table of tables.filter(({ isGuarded }) => !isGuarded)) {
-		const tenant = await findStranger(session, table, {
-			...(service.sharded as Sharding),
-			dialect,
-		});
+	rejectProblems(name, problemsOfPolicies(tables));
+	for (const table of tables) {
+		const tenant = await findStranger(session, table, dialect);
 		if (tenant === undefined) continue;
 		const message = `The table ${table.name} of '${name}' on shard ${shard} has rows of the tenant '${tenant}', which is not on that shard. A new shard needs an empty database, and a migration must add no rows of tenants, because it runs on each shard.`;
 		throw new FlotillaError('FLOTILLA_DATA_MISMATCH', message);

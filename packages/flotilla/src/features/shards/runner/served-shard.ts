@@ -10,6 +10,7 @@ import type { Peers } from '../../../transport/discovery/peers.ts';
 import { shardLimits } from '../limits.ts';
 import type { Gate } from '../model/move-life.ts';
 import type { MappedShard, Placement } from '../model/placement.ts';
+import { misspellingOf, type TenantTable } from '../model/table-rules.ts';
 import { addGate, type GateKey, gateOf, readGate } from '../store/gates.ts';
 import { type Identity, readIdentity, readShards, saveHomeId, saveShard } from '../store/map.ts';
 import { excludeUnsharded } from '../store/migrations.ts';
@@ -44,6 +45,7 @@ export class ServedShard {
 	readonly #parts: ServedShardParts;
 	readonly #home: Home | undefined;
 	#identity: Identity | undefined;
+	#tables: readonly TenantTable[] = [];
 	/** The version of each tenant's gate when it was last seen open. Transactions do not rely on it. */
 	readonly #versions = new Map<string, number>();
 	readonly #lookUps = new Map<string, Promise<number>>();
@@ -56,7 +58,12 @@ export class ServedShard {
 	/** See `prepareShard`. */
 	async prepare(): Promise<void> {
 		const { database, shard } = this.#parts;
-		this.#identity = await prepareShard({ ...this.#parts, shard: shard.number });
+		const prepared = await prepareShard({
+			...this.#parts,
+			shard: shard.number,
+			siblings: shard.siblings,
+		});
+		[this.#identity, this.#tables] = [prepared.identity, prepared.tables];
 		await database.transaction(async (session) => {
 			await excludeUnsharded(session);
 			if (this.#home !== undefined) await saveShard(session, this.#entry);
@@ -133,13 +140,19 @@ export class ServedShard {
 
 	async #lookUp(tenant: string): Promise<number> {
 		const { database, shard } = this.#parts;
+		const misspelling = misspellingOf(tenant, this.#tables);
+		if (misspelling !== undefined)
+			throw new FlotillaError(
+				'FLOTILLA_CROSS_SHARD',
+				`'${database.name}' is sharded, so ${misspelling}.`,
+			);
 		const key = gateOf(tenant);
 		let gate = await this.readGate(key);
 		if (gate?.state !== 'open') {
 			const placement = await this.#locate(tenant);
 			if (placement.shard !== shard.number)
 				throw wrongShard({ service: database.name, tenant, shard: placement.shard });
-			if (!this.hasJoined) await this.join();
+			if (!this.hasJoined) await this.#joinForCall();
 			// A move leaves a closed gate behind, so a placement that it has overtaken opens none.
 			gate = await database.transaction(async (session) => {
 				await addGate(session, key, { state: 'open', version: placement.version });
@@ -151,6 +164,15 @@ export class ServedShard {
 		if (this.#versions.size >= shardLimits.knownTenants) this.#versions.clear();
 		this.#versions.set(tenant, gate.version);
 		return gate.version;
+	}
+
+	/** The caller then tries another instance, which may have the right database. */
+	#joinForCall(): Promise<void> {
+		const { database, shard } = this.#parts;
+		return this.join().catch((cause: unknown) => {
+			const message = `This instance has not joined '${database.name}' as shard ${shard.number}.`;
+			throw new FlotillaError('FLOTILLA_UNAVAILABLE', message, { cause });
+		});
 	}
 
 	/** Without the home shard, only new tenants and its own are unavailable: each other shard knows whom it serves. */

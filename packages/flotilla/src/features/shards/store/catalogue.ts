@@ -19,6 +19,13 @@ export async function readTables(
 
 function inPostgres(schema: string | undefined): Sql {
 	const columns = sql`select attname from pg_attribute where attrelid = c.oid and attnum > 0 and not attisdropped`;
+	const parts = sql`select c.oid union select relid::oid from pg_partition_tree(c.oid)`;
+	const triggers = sql`
+		select distinct name from (
+			select tgname as name, tgenabled as enabled from pg_trigger
+			where tgrelid in (${parts}) and not tgisinternal and tgtype & 12 <> 0 and tgname <> 'flotilla_guard'
+			union all select rulename, ev_enabled from pg_rewrite where ev_class = c.oid and ev_type in ('3', '4')
+		) as triggers`;
 	return sql`
 		select json_build_object(
 			'name', relname,
@@ -26,13 +33,20 @@ function inPostgres(schema: string | undefined): Sql {
 			'isPartitioned', relkind = 'p',
 			'columns', array(${columns} and attgenerated = '' order by attnum),
 			'nullable', array(${columns} and not attnotnull),
+			'types', (
+				select coalesce(json_object_agg(attname, coalesce(
+					(select 'text with the collation ' || collname from pg_collation where oid = attcollation and not collisdeterministic),
+					case base.typtype when 'e' then 'text' else base.typname::text end)), '{}')
+				from pg_attribute join pg_type as own on own.oid = atttypid
+					join pg_type as base on base.oid = coalesce(nullif(own.typbasetype, 0), own.oid)
+				where attrelid = c.oid and attnum > 0 and not attisdropped),
 			'keys', array(
-				select json_build_object('name', (select relname from pg_class where oid = indexrelid), 'columns', array(
+				select json_build_object('name', (select relname from pg_class where oid = indexrelid), 'isDeferrable', not indimmediate, 'columns', array(
 					select (select attname from pg_attribute where attrelid = c.oid and attnum = indkey[place])
 					from generate_series(0, indnkeyatts - 1) as place))
 				from pg_index where indrelid = c.oid and (indisunique or indisexclusion)),
 			'references', array(
-				select json_build_object('table', (select relname from pg_class where oid = confrelid), 'pairs', array(
+				select json_build_object('table', (select relname from pg_class where oid = confrelid), 'id', confrelid::regclass::text, 'pairs', array(
 					select json_build_array(
 						(select attname from pg_attribute where attrelid = conrelid and attnum = own),
 						(select attname from pg_attribute where attrelid = confrelid and attnum = other))
@@ -40,11 +54,10 @@ function inPostgres(schema: string | undefined): Sql {
 				from pg_constraint where conrelid = c.oid and contype = 'f' and conparentid = 0),
 			'outsiders', array(
 				select conrelid::regclass::text from pg_constraint where confrelid = c.oid and connamespace <> c.relnamespace),
-			'triggers', array(
-				select distinct tgname from pg_trigger
-				where (tgrelid = c.oid or tgrelid in (select relid from pg_partition_tree(c.oid)))
-					and not tgisinternal and tgenabled in ('O', 'A') and tgtype & 12 <> 0 and tgname <> 'flotilla_guard'),
-			'isGuarded', exists (select from pg_trigger where tgrelid = c.oid and tgname = 'flotilla_guard')
+			'triggers', array(${triggers} where enabled in ('O', 'A')),
+			'replicaTriggers', array(${triggers} where enabled in ('R', 'A')),
+			'hasHiddenRows', row_security_active(c.oid) and exists (select from (${parts}) as parts where pg_relation_size(oid) > 0),
+			'guard', (select proname from pg_trigger join pg_proc on pg_proc.oid = tgfoid where tgrelid = c.oid and tgname = 'flotilla_guard')
 		)::text as description
 		from pg_class as c join pg_namespace as n on n.oid = relnamespace
 		where relkind in ('r', 'p') and not relispartition
@@ -75,8 +88,9 @@ const inSqlite = sql`
 		'triggers', json((
 			select json_group_array(name) from sqlite_schema
 			where type = 'trigger' and tbl_name = c.name and substr(name, 1, 15) <> 'flotilla_guard_')),
-		'isGuarded', json(case when exists (
-			select 1 from sqlite_schema where type = 'trigger' and tbl_name = c.name and substr(name, 1, 15) = 'flotilla_guard_'
-		) then 'true' else 'false' end)
+		'types', json('{}'),
+		'replicaTriggers', json('[]'),
+		'hasHiddenRows', json('false'),
+		'guard', (select name from sqlite_schema where type = 'trigger' and tbl_name = c.name and substr(name, 1, 15) = 'flotilla_guard_')
 	) as description
 	from sqlite_schema as c where type = 'table' and substr(name, 1, 7) <> 'sqlite_' order by name`;

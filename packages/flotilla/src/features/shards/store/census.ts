@@ -6,14 +6,14 @@ import { tenantInSql } from '../../../database/migrations/tenant-ids.ts';
 import { sql } from '../../../database/statements/sql.ts';
 import type { Dialect, ScriptSession, SqlSession } from '../../../host/database.ts';
 import { homeShard } from '../../../host/registry.ts';
-import type { Table } from '../model/table-rules.ts';
+import type { TenantTable } from '../model/table-rules.ts';
 import { pagesOf, quoted, sourceOf } from './sql-text.ts';
 
-/** Reads the tenants that have rows, records, events, jobs or sagas. */
+/** Reads the tenants that have rows, records, events, jobs or sagas. Check `problemsOfPolicies` first. */
 export async function findTenants(
 	session: ScriptSession,
-	tables: readonly Table[],
-	{ column, dialect }: { readonly column: string; readonly dialect: Dialect },
+	tables: readonly TenantTable[],
+	dialect: Dialect,
 ): Promise<readonly string[]> {
 	const found = new Set<string>();
 	const add = async (item: string, from: string, tenantOf = (value: string): unknown => value) => {
@@ -21,7 +21,7 @@ export async function findTenants(
 		for await (const page of pagesOf(session, query, dialect))
 			for (const tenant of page.map(tenantOf)) if (isTenant(tenant)) found.add(tenant);
 	};
-	for (const table of tables) await add(quoted(column), sourceOf(table, dialect));
+	for (const table of tables) await add(quoted(table.column), sourceOf(table, dialect));
 	for (const table of ['flotilla_log', 'flotilla_jobs'])
 		await add(tenantInSql(dialect, 'context'), table);
 	await add('id', 'flotilla_sagas', tenantOfId);

@@ -28,6 +28,9 @@ export const schedulesGate: GateKey = { table: gates, name: 'schedules' };
 /** For the rows of tenants that the shard does not know. It is open while there is no other shard. */
 export const strangersGate: GateKey = { table: gates, name: 'strangers' };
 
+/** The versions of that gate: while the tenants are counted, and once the map has them all. */
+export const strangersVersions = { counting: 1, counted: 2 } as const;
+
 /** The error of a check has this word. */
 export const strangerMark = 'flotilla_strangers';
 
@@ -104,6 +107,19 @@ export function passGate(session: SqlSession, { table, name }: GateKey, dialect:
 	const rows = [{ name }];
 	issue(session, batched(kind.write(rows, dialect) as Sql, { kind, rows }));
 }
+
+/** The guard of an unsharded table sets this for its transaction. */
+export const unshardedSetting = 'flotilla.unsharded';
+
+/** Fails a transaction on PostgreSQL that has written an unsharded table. It costs no round trip. */
+export function keepUnsharded(session: SqlSession): void {
+	issue(session, batched(unshardedCheck, { kind: unshardedChecks, rows: [{}] }));
+}
+
+const unshardedCheck = sql`
+	insert into flotilla_strangers (tenant) select null where current_setting(${unshardedSetting}, true) <> ''`;
+
+const unshardedChecks: BatchKind<object> = { tables: [strangerMark], write: () => unshardedCheck };
 
 const checkedRows = rowSource<{ readonly name: string }>({ name: 'text' });
 

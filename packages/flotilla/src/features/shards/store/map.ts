@@ -79,6 +79,20 @@ export async function placeTenants(
 	return changes;
 }
 
+/** Reads the shard of each tenant in pages. */
+export async function* readPlacements(
+	session: SqlSession,
+): AsyncIterable<readonly (readonly [tenant: string, shard: number])[]> {
+	for (let last: string | undefined = ''; last !== undefined;) {
+		const { rows } = await session.query(
+			sql`select tenant, shard from flotilla_placements where tenant > ${last} order by tenant limit 1000`,
+		);
+		const page = rows.map(({ tenant, shard }) => [String(tenant), Number(shard)] as const);
+		yield page;
+		last = page.at(-1)?.[0] as string | undefined;
+	}
+}
+
 /** Reads the unfinished move. A service has at most one. */
 export async function readMove(session: SqlSession): Promise<Move | undefined> {
 	const { rows } = await session.query(

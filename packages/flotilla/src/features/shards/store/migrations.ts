@@ -4,7 +4,7 @@ import type { SqlSession } from '../../../host/database.ts';
 
 /**
  * Each shard has its identity, and the gates of `gates.ts`. `flotilla_strangers` has no rows: an insert fails a transaction.
- * `flotilla_parcels` has the jobs and sagas of a tenant that is leaving. Only the home shard fills the tables of the map:
+ * `flotilla_accepted` has the versions whose tables the shard has accepted. `flotilla_parcels` has the jobs and sagas of a tenant that is leaving. Only the home shard fills the tables of the map:
  * `flotilla_shards`, `flotilla_placements` and `flotilla_moves`.
  */
 const tables: Migration = {
@@ -14,6 +14,7 @@ create table flotilla_identity (shard bigint primary key, id text not null, home
 create table flotilla_tenants (name text primary key, state text not null, version bigint not null);
 create table flotilla_gates (name text primary key, state text not null, version bigint not null);
 create table flotilla_strangers (tenant text not null);
+create table flotilla_accepted (declaration text not null);
 create table flotilla_parcels (
 	version bigint not null,
 	table_name text not null,

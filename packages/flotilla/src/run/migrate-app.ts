@@ -9,7 +9,7 @@ import type { App } from '../service/app.ts';
 import { shardToolsOf } from '../service/shard-tools.ts';
 import { Telemetry } from '../telemetry/telemetry.ts';
 import { planOf } from './features.ts';
-import type { MigrationPlace, PlannedDatabase } from './migration-order.ts';
+import type { OrderOptions, PlannedDatabase } from './migration-order.ts';
 import { closeDatabases, openDatabases } from './open-databases.ts';
 import { resolveLimits } from './resolve-limits.ts';
 import { servedServices } from './run.ts';
@@ -72,8 +72,7 @@ export interface AppDatabases extends AsyncDisposable {
 	directoryOf(service: string): string;
 	/** Returns the pending migrations, and changes nothing. */
 	check(plans: readonly PlannedDatabase[]): Promise<readonly PendingMigration[]>;
-	/** @param history The order in which the migrations have run elsewhere. Services in one database follow it. */
-	migrate(plans: readonly PlannedDatabase[], history?: readonly MigrationPlace[]): Promise<void>;
+	migrate(plans: readonly PlannedDatabase[], options?: OrderOptions): Promise<void>;
 	/** Returns the names of the services that may use each other's tables, for each database of a server that has such. */
 	neighbours(plans: readonly PlannedDatabase[]): Promise<readonly (readonly string[])[]>;
 	/** Gives the migrated database of a sharded service its identity and its guards. */
@@ -156,7 +155,7 @@ export async function openAppDatabases(
 		plans,
 		directoryOf: (service) => storage.directoryOf(service),
 		check,
-		migrate: (migrated, history) => migrateInOrder(migrated, { check, migrate, listed, history }),
+		migrate: (migrated, order) => migrateInOrder(migrated, { check, migrate, listed, ...order }),
 		neighbours: async (among) =>
 			(await neighboursAmong(among)).map((group) => group.map(({ database }) => database.name)),
 		prepare: async ({ database, shard }) => {

@@ -16,14 +16,20 @@ export interface PlannedDatabase {
 /** A migration of a service. */
 export type MigrationPlace = Pick<PendingMigration, 'database' | 'name'>;
 
-export interface OrderParts {
+/** How a restore differs from other runs of migrations. */
+export interface OrderOptions {
+	/** The order in which the migrations have run elsewhere. Services in one database follow it. */
+	readonly history?: readonly MigrationPlace[];
+	/** The most databases that commit together. A failure leaves the earlier ones migrated, whatever its `effect`. Default: all. */
+	readonly togetherMax?: number;
+}
+
+export interface OrderParts extends OrderOptions {
 	check(plans: readonly PlannedDatabase[]): Promise<readonly PendingMigration[]>;
 	/** Commits the migrations of all plans, or none. */
 	migrate(plans: readonly PlannedDatabase[]): Promise<void>;
 	/** The names of the services, in the order in which a start migrates them. */
 	readonly listed: readonly string[];
-	/** The order in which the migrations have run elsewhere, if it is known. */
-	readonly history: readonly MigrationPlace[] | undefined;
 }
 
 /** A service that takes turns, and the number of its migrations that have run. */
@@ -55,9 +61,11 @@ export async function migrateInOrder(
 	parts: OrderParts,
 ): Promise<void> {
 	const participants = await participantsAmong(plans, parts);
-	await parts.migrate(
-		plans.filter((one) => !participants.some(({ database }) => database === one.database)),
+	const independent = plans.filter(
+		(one) => !participants.some(({ database }) => database === one.database),
 	);
+	while (independent.length > 0)
+		await parts.migrate(independent.splice(0, parts.togetherMax ?? Infinity));
 	try {
 		if (parts.history !== undefined) await replay(participants, parts);
 		await takeTurns(participants, parts);

@@ -13,6 +13,7 @@ import {
 	checkLocation,
 	fail,
 } from './options.ts';
+import { explainFullServer } from './postgres/full-server.ts';
 import { PostgresReader } from './postgres/postgres-reader.ts';
 import { unfinishedMoves } from './shards.ts';
 import { writeSnapshot } from './snapshot/file.ts';
@@ -42,7 +43,7 @@ export async function backUp(app: App, file: string, options: BackUpOptions): Pr
 	const { memberDirs } = options;
 	const source = memberDirs
 		? await openGroup(app, { ...options, memberDirs }, opened)
-		: await openSource(app, options, opened);
+		: await openSource(app, options, opened).catch((error) => explainFullServer(error, 'backup'));
 	return await writeSource(app, file, { ...options, source });
 }
 

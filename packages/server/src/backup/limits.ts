@@ -8,6 +8,8 @@ export const backupLimits = {
 	recordBytes: 134_217_728,
 	/** How long a backup looks for a moment at which all databases agree. */
 	momentWaitMs: 60_000,
+	/** Services that a restore migrates at once on a server. Each holds a connection, and locks on all that it creates. */
+	migratedTogether: 8,
 	/** How long the members of a stopped group may take to apply their logs. */
 	catchUpMs: 600_000,
 } as const;

@@ -1,11 +1,10 @@
 import type { App, Service } from 'flotilla';
 import { type Databases, nodeHost } from 'flotilla/engine';
 import { findAppData, type StoredData } from 'flotilla/internal/run';
-import { onShardText } from '../terminal/on-shard.ts';
 import { type CopyOptions, fail } from './options.ts';
 import { PostgresReader } from './postgres/postgres-reader.ts';
-import { holdTransaction, openSession } from './postgres/session.ts';
-import { type Gate, withoutWrites } from './postgres/write-barrier.ts';
+import { holdTransaction } from './postgres/session.ts';
+import { SourceSessions } from './postgres/source-sessions.ts';
 import { checkShardSources, furtherServers, type ShardSource } from './shards.ts';
 import { beginAtOneMoment } from './sqlite/one-moment.ts';
 import { SqliteTables } from './sqlite/sqlite-tables.ts';
@@ -86,16 +85,14 @@ async function openOnServer(
 		signal,
 	}: Pick<CopyOptions, 'shards' | 'signal'> & { readonly opened: AsyncDisposableStack },
 ): Promise<Omit<Source, 'stored'>> {
-	await using ofGates = new AsyncDisposableStack();
 	const sharded = services.filter((service) => service.sharded !== undefined);
 	const places = [
 		...services.map((service) => ({ service, databases, shard: undefined })),
 		...furtherServers({ shards }).flatMap((one) => sharded.map((service) => ({ service, ...one }))),
 	];
-	const all: PostgresReader[] = [];
+	await using sessions = new SourceSessions(opened, { needsBarrier: places.length > 1 });
 	const readers = new Map<string, PostgresReader>();
 	const further: ShardSource[] = [];
-	const gates: Gate[] = [];
 	for (const { service, databases, shard } of places) {
 		const {
 			contract: { name },
@@ -106,40 +103,14 @@ async function openOnServer(
 		// A shard may not have started yet. If the map has it, the check below fails.
 		if (found?.id === undefined && shard !== undefined) continue;
 		if (found?.id === undefined) noDatabase(name, found?.location ?? 'this engine');
-		await using brief = new AsyncDisposableStack();
-		const database = brief.adopt(
-			await databases.open(name, { directory: '', declaration, isTool: true }),
-			(one) => one.close(),
-		);
-		const run = await openSession(database, opened);
-		const reader = new PostgresReader(run, service);
-		await run('begin');
-		const tables = (await reader.tables()).map((table) => reader.targetOf(table));
-		await run('commit');
-		await run('begin isolation level repeatable read read only');
-		// TRUNCATE and migrations ignore snapshots, so they must wait for the backup. LOCK does not take the snapshot yet.
-		await run(`lock table ${tables} in access share mode`);
-		all.push(reader);
+		const database = await databases.open(name, { directory: '', declaration, isTool: true });
+		const reader = await sessions.add(service, { database, shard }).finally(() => database.close());
 		if (shard === undefined) readers.set(name, reader);
 		else further.push({ name, shard, reader });
-		if (places.length > 1)
-			gates.push({
-				service: onShardText(name, shard),
-				tables: tables.toSorted(inOrderOfWrites),
-				run: await openSession(database, ofGates),
-			});
 	}
-	const takeSnapshots = () => Promise.all(all.map((reader) => reader.applySettings()));
-	const lockedMs = await withoutWrites(gates, takeSnapshots, signal);
+	const lockedMs = await sessions.takeSnapshots(signal);
 	await checkShardSources(readers, further, { shards });
-	return { readers, shards: further, lockedMs: gates.length === 0 ? 0 : lockedMs };
-}
-
-/** A transaction writes the service's tables, then the platform's, and the log last. */
-function inOrderOfWrites(left: string, right: string): number {
-	const rank = (table: string): number =>
-		Number(table.includes('.flotilla_')) + Number(table.endsWith('.flotilla_log'));
-	return rank(left) - rank(right);
+	return { readers, shards: further, lockedMs };
 }
 
 export function noDatabase(service: string, location: string): never {

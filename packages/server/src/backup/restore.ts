@@ -19,8 +19,10 @@ import {
 	hasMember,
 	rejectUnreplicated,
 } from './group/member-directories.ts';
+import { backupLimits } from './limits.ts';
 import { loadService } from './load-service.ts';
 import { type CopyOptions, type CopyResult, checkLocation, fail } from './options.ts';
+import { explainFullServer } from './postgres/full-server.ts';
 import { rejectIfInUse } from './postgres/session.ts';
 import { checkVersion, historyOf, planAsOf } from './restore-plan.ts';
 import { RestoreTarget } from './restore-target.ts';
@@ -77,7 +79,9 @@ export async function restore(
 	checkVersion(app, head);
 	return memberDirs
 		? restoreMembers(app, { file, head }, { ...options, memberDirs })
-		: restoreDatabases(app, { file, head }, options);
+		: restoreDatabases(app, { file, head }, options).catch((error) =>
+				explainFullServer(error, 'restore'),
+			);
 }
 
 /** Like `restore`, for the databases of another host. Returns the head of the snapshot. */
@@ -172,10 +176,12 @@ async function restoreDatabases(
 		}
 		if (parts.length === 0) checkSkipped([], skip);
 		const guarded = databases ? guardedAmong(parts, head) : [];
+		const togetherMax = databases ? backupLimits.migratedTogether : Infinity;
 		for (const [index, { head: own, plans }] of parts.entries()) {
-			const migrating = opened.migrate(plans, historyOf(own));
-			// The shards before it have their marks.
-			await (index === 0 ? migrating : migrating.catch(incomplete));
+			const migrating = opened.migrate(plans, { history: historyOf(own), togetherMax });
+			// Otherwise earlier shards or services may have their marks.
+			const isFirstCommit = index === 0 && plans.length <= togetherMax;
+			await (isFirstCommit ? migrating : migrating.catch(incomplete));
 		}
 		// A process may have started before the marks.
 		for (const { database } of options.overwrite && databases
@@ -256,7 +262,11 @@ async function openTarget(
 	if (databases === undefined) return resources.use(await openAppDatabases(app, { dataDir, host }));
 	resources.use(await openAppDatabases(app, { dataDir, serve: [] }));
 	const scratch = resources.use(await mkdtempDisposable(join(tmpdir(), 'flotilla-restore-')));
-	return resources.use(await openAppDatabases(app, { dataDir: scratch.path, databases, shards }));
+	// A restore does one thing at a time, so the smallest pools are enough.
+	const limits = { databaseConnectionsPerProcess: 1 };
+	return resources.use(
+		await openAppDatabases(app, { dataDir: scratch.path, databases, shards, limits }),
+	);
 }
 
 async function checkedTargets(

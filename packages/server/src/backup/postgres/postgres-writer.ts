@@ -3,7 +3,7 @@ import type { Database, SqlSession } from 'flotilla/engine';
 import { isInvalidText, type Sequence, type Table, type Value } from '../snapshot/format.ts';
 import { literal, quoted, type TableWriter } from '../tables.ts';
 import { PostgresReader } from './postgres-reader.ts';
-import { type Run, runnerOf } from './session.ts';
+import { type Run, runnerOf, searchPathSwitch } from './session.ts';
 import { resume, type Suspension, suspend } from './suspensions.ts';
 
 /** The database of a service, and the work that replaces its rows. */
@@ -47,12 +47,10 @@ async function replaceAll(
 	const run = runnerOf(session);
 	// Nobody waits for the target, and a large source may keep this process busy for long.
 	await run('set local idle_in_transaction_session_timeout = 0');
-	let entered = group[0];
+	const enter = searchPathSwitch(run);
 	const members = group.map((member) => {
 		const query: SqlSession['query'] = async (statement) => {
-			if (entered !== member)
-				await run(`select set_config('search_path', ${literal(member.searchPath)}, true)`);
-			entered = member;
+			await enter(member);
 			return await session.query(statement);
 		};
 		return {
@@ -81,8 +79,7 @@ function writerOf(session: SqlSession, reader: PostgresReader): TableWriter {
 		rows: (table) => reader.rows(table),
 		sequences: () => reader.sequences(),
 		run,
-		// Unlike DELETE, it never cascades to the table of another app.
-		clear: (table) => run(`truncate only ${reader.targetOf(table)}`),
+		clear: (table) => clear(run, reader.targetOf(table)),
 		async insert(table, rows) {
 			const invalid = rows.map((row) => table.columns[row.findIndex(isInvalidText)]).find(Boolean);
 			if (invalid) throw new Error(`a string in the column ${invalid.name} is not valid UTF-8`);
@@ -97,6 +94,15 @@ function writerOf(session: SqlSession, reader: PostgresReader): TableWriter {
 		},
 		advance: (sequences, tables) => advance(run, reader, sequences, tables),
 	};
+}
+
+/**
+ * Unlike DELETE, TRUNCATE never cascades to the table of another app. It locks each index, and the server has no room for those of
+ * a hundred services, so it skips a table without pages.
+ */
+function clear(run: Run, target: string): Promise<unknown> {
+	const script = `begin if pg_relation_size(${literal(target)}) > 0 then truncate only ${target}; end if; end`;
+	return run(`do ${literal(script)}`);
 }
 
 async function advance(

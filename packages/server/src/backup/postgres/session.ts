@@ -11,6 +11,18 @@ export function runnerOf(session: SqlSession): Run {
 	return async (statement) => (await session.query({ strings: [statement], values: [] })).rows;
 }
 
+/** Gives a transaction the search path of one of the services that share it. Call it before each statement. */
+export type SearchPathSwitch = (member: { readonly searchPath: string }) => Promise<void>;
+
+export function searchPathSwitch(run: Run): SearchPathSwitch {
+	let entered: unknown;
+	return async (member) => {
+		if (entered !== member)
+			await run(`select set_config('search_path', ${literal(member.searchPath)}, true)`);
+		entered = member;
+	};
+}
+
 /** A connection to a server that the caller has for itself, with no transaction yet. */
 export async function openSession(
 	{ name, openSession: open }: Database,

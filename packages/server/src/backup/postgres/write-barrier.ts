@@ -4,11 +4,10 @@ import { fail } from '../options.ts';
 import { literal } from '../tables.ts';
 import type { Run } from './session.ts';
 
-/** A separate session of a database, and the names of its tables in a statement. */
+/** A separate session of a database, and the tables that it locks. `target` is the name in a statement. */
 export interface Gate {
-	readonly service: string;
 	readonly run: Run;
-	tables: readonly string[];
+	tables: { readonly service: string; readonly target: string }[];
 }
 
 const LOCK_WAIT_MS = 50;
@@ -47,7 +46,7 @@ export async function withoutWrites(
 		if (busy === undefined) return Math.ceil(longestMs);
 		if (performance.now() > untilMs) {
 			fail(
-				`A transaction keeps ${busy.table} of '${busy.gate.service}' locked, so the databases had no common moment. See pg_stat_activity and \`flotilla transactions\`.`,
+				`A transaction keeps ${busy.table.target} of '${busy.table.service}' locked, so the databases had no common moment. See pg_stat_activity and \`flotilla transactions\`.`,
 			);
 		}
 		gates = [...new Set([busy.gate, ...gates])];
@@ -59,9 +58,11 @@ export async function withoutWrites(
 
 async function firstBusy(gates: readonly Gate[], waitMs: number) {
 	for (const gate of gates) {
-		await gate.run(`do ${literal(lockScript(gate.tables, waitMs))}`);
+		const targets = gate.tables.map(({ target }) => target);
+		await gate.run(`do ${literal(lockScript(targets, waitMs))}`);
 		const [found] = await gate.run("select current_setting('flotilla.busy_table', true) as name");
-		if (found?.name) return { gate, table: String(found.name) };
+		const table = gate.tables.find(({ target }) => target === found?.name);
+		if (table !== undefined) return { gate, table };
 	}
 	return undefined;
 }

@@ -23,8 +23,10 @@ async function open(opened: AsyncDisposableStack) {
 	opened.defer(() => database.close());
 	const script = (text: string) => database.exclusive((session) => session.script(text));
 	opened.defer(() => script(`drop schema ${prefix}trips cascade`));
-	// The last ones list the ids of earlier releases, in tables that this test lacks.
-	const tables = sagasMigrations.filter(({ name }) => !name.includes('of-tenants'));
+	// The others build indexes, or list the ids of earlier releases in tables that this test lacks.
+	const tables = sagasMigrations.filter(
+		({ name, transaction }) => transaction !== false && !name.includes('of-tenants'),
+	);
 	for (const { sql: text } of tables) await script(typeof text === 'string' ? text : text.postgres);
 	await script(sagas(1, claims.length));
 	const step = (name: string, claim: Claim) =>

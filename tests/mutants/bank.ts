@@ -147,7 +147,7 @@ export const bank: readonly Mutant[] = [
 				`		const begin = part.begin.bind(part);
 		part.begin = (...given) => {
 			const run = begin(...given);
-			return Object.assign(run, { writeLate: run.write.bind(run), write: () => {} });
+			return Object.assign(run, { writeLate: run.write?.bind(run), write: () => {} });
 		};
 		this.#body.join(part);`,
 			],
@@ -156,7 +156,7 @@ export const bank: readonly Mutant[] = [
 				`					const outcome = await database.transaction(run, isolation);
 					for (const part of parts) {
 						const late = part as typeof part & { writeLate: typeof part.write };
-						await database.transaction(async (session) => late.writeLate(session));
+						await database.transaction(async (session) => late.writeLate?.(session));
 					}
 `,
 			],
@@ -476,7 +476,7 @@ export const bank: readonly Mutant[] = [
 		changes: [
 			[
 				'		isLive = cursor.position === page.head;',
-				'const wasLive = isLive; isLive = cursor.position === page.head; if (isLive && !wasLive) cursor = await retryWhileUnavailable(parts, () => log.position({ place: latest }));',
+				'const wasLive = isLive; isLive = cursor.position === page.head; if (isLive && !wasLive) cursor = await retryWhileUnavailable(reading, () => log.position({ place: latest }));',
 			],
 		],
 		simulations: [projections],

@@ -43,10 +43,9 @@ test('an operator sees how far a saga is, retries a failed one, and compensates 
 			logLevel: 'error',
 			limits: { sagaStepAttempts: 2 },
 		});
-		const { book } = fleet.client(Trips);
-		const ada = book({ id: 'ada' });
-		const bob = book({ id: 'bob' });
-		bob.catch(() => {});
+		const book = (id: string) => fleet.client(Trips).book({ id }, { idempotencyKey: id });
+		// These callers may or may not hear of the failure before the operator acts, so they ask again afterwards.
+		for (const id of ['ada', 'bob']) book(id).catch(() => {});
 
 		let listed = rowsOf(await sagas('list', '--json'));
 		while (listed.some(({ state }) => state !== 'failed')) {
@@ -72,9 +71,9 @@ test('an operator sees how far a saga is, retries a failed one, and compensates 
 			(await sagas('retry', idOf.get('ada') ?? '')).stdout,
 			/^trips@1\/book resumes\.$/m,
 		);
-		assert.deepEqual(await ada, { id: 'ada' });
+		assert.deepEqual(await book('ada'), { id: 'ada' });
 		assert.match((await sagas('compensate', idOf.get('bob') ?? '')).stdout, /is being compensated/);
-		await assert.rejects(bob, { code: 'FLOTILLA_SAGA_COMPENSATED', message: /operator/ });
+		await assert.rejects(book('bob'), { code: 'FLOTILLA_SAGA_COMPENSATED', message: /operator/ });
 		assert.deepEqual(done, ['compensate bob']);
 
 		const states = rowsOf(await sagas('list', '--json')).map(({ state }) => state);

@@ -23,6 +23,7 @@ const coreTables = [
 	'jobs',
 	'leases',
 	'log',
+	'log_settled',
 	'mentions',
 	'migrations',
 	'missed',

@@ -95,7 +95,9 @@ describe('requests', () => {
 		parts.append('photo', new Blob(['x']));
 		assert.equal((await send('POST /api/reviews', parts)).status, 415);
 		const type = 'application/x-www-form-urlencoded';
-		const broken = ['text=%ff', 'text=a&text=b', '__proto__=1', 'a&'.repeat(200_000)].map(
+		const wide = await send('POST /api/reviews', new Blob(['a&'.repeat(200_000)], { type }));
+		assert.equal(wide.json.reason, 'FLOTILLA_BODY_TOO_LARGE');
+		const broken = ['text=%ff', 'text=a&text=b', '__proto__=1'].map(
 			(one) => new Blob([one], { type }),
 		);
 		for (const form of [...broken, new Blob(['--'], { type: 'multipart/form-data; boundary=x' })]) {

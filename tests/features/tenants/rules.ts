@@ -250,6 +250,7 @@ const rules: Readonly<Record<string, Checks | string>> = {
 	byzantine: 'its state is that of the service, like its tables',
 	consensus: 'stores bytes, and no id of a caller',
 	replication: 'replicates whole databases',
+	shards: 'needs several servers: tests/features/shards',
 };
 
 /** The same app, with `allTenants: true` in each declaration. */

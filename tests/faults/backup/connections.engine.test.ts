@@ -81,6 +81,14 @@ for (const { title, count, roleOf, forBackup, forRestore } of [
 	});
 }
 
+test('the migrations of 54 services need fewer connections than that', { skip }, async () => {
+	const names = Array.from({ length: 54 }, (_, index) => `s${index}`);
+	const { place, allow } = await databaseFor(() => 'all', names);
+	await allow(50);
+	await migrateApp(appOf(names), place);
+	assert.deepEqual(await migrateApp(appOf(names), { ...place, check: true }), []);
+});
+
 test('a backup keeps all tables locked, but the indexes of only one service', {
 	skip,
 }, async () => {

@@ -10,6 +10,8 @@ export const runLimits = {
 	operationsBodyLength: 65_536,
 	/** The same for an import with the token: enough for the longest event, encrypted. */
 	adminBodyLength: 8_388_608,
+	/** Databases on servers whose migrations `flotilla migrate` commits together. Each holds a connection until then. */
+	migratedTogether: 32,
 	/** Interval at which a process reads the files of its tokens and certificates. */
 	secretPollIntervalMs: 1_000,
 } as const;

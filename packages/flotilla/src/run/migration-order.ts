@@ -6,6 +6,7 @@ import { schemaOf } from '../database/migrations/service-schema.ts';
 import { sql } from '../database/statements/sql.ts';
 import { FlotillaError, isFlotillaError } from '../errors/flotilla-error.ts';
 import type { Database } from '../host/database.ts';
+import { runLimits } from './limits.ts';
 
 /** The database of a service, and its migrations. */
 export interface PlannedDatabase {
@@ -20,7 +21,7 @@ export type MigrationPlace = Pick<PendingMigration, 'database' | 'name'>;
 export interface OrderOptions {
 	/** The order in which the migrations have run elsewhere. Services in one database follow it. */
 	readonly history?: readonly MigrationPlace[];
-	/** The most databases that commit together. A failure leaves the earlier ones migrated, whatever its `effect`. Default: all. */
+	/** The most databases on servers that commit together. Default: `runLimits.migratedTogether`. */
 	readonly togetherMax?: number;
 }
 
@@ -64,17 +65,40 @@ export async function migrateInOrder(
 	const independent = plans.filter(
 		(one) => !participants.some(({ database }) => database === one.database),
 	);
-	while (independent.length > 0)
-		await parts.migrate(independent.splice(0, parts.togetherMax ?? Infinity));
+	const [first = [], ...later] = await batchesOf(independent, parts);
+	await parts.migrate(first);
+	for (const batch of later)
+		await parts.migrate(batch).catch((cause: unknown) => {
+			throw afterCommits(cause, 'The migrations of so many services commit in batches');
+		});
 	try {
 		if (parts.history !== undefined) await replay(participants, parts);
 		await takeTurns(participants, parts);
 	} catch (cause) {
-		if (!isFlotillaError(cause, 'FLOTILLA_MIGRATION_FAILED')) throw cause;
 		const names = participants.map(({ database }) => `'${database.name}'`).join(', ');
-		const message = `${cause.message} The migrations of ${names} commit in turn, so others may have been committed.`;
-		throw new FlotillaError('FLOTILLA_MIGRATION_FAILED', message, { cause, effect: 'unknown' });
+		throw afterCommits(cause, `The migrations of ${names} commit in turn`);
 	}
+}
+
+function afterCommits(cause: unknown, reason: string): unknown {
+	if (!isFlotillaError(cause, 'FLOTILLA_MIGRATION_FAILED')) return cause;
+	const message = `${cause.message} ${reason}, so others may have been committed.`;
+	return new FlotillaError('FLOTILLA_MIGRATION_FAILED', message, { cause, effect: 'unknown' });
+}
+
+/** Each outdated database on a server holds a connection until its batch commits. */
+async function batchesOf(
+	plans: readonly PlannedDatabase[],
+	{ check, togetherMax = runLimits.migratedTogether }: OrderParts,
+): Promise<readonly (readonly PlannedDatabase[])[]> {
+	if (plans.length <= togetherMax) return [plans];
+	const holding: PlannedDatabase[] = [];
+	for (const one of plans)
+		if (one.database.kind === 'server' && (await check([one])).length > 0) holding.push(one);
+	const later = holding.slice(togetherMax);
+	const batches = [plans.filter((one) => !later.includes(one))];
+	while (later.length > 0) batches.push(later.splice(0, togetherMax));
+	return batches;
 }
 
 async function participantsAmong(

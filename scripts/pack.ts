@@ -45,7 +45,8 @@ async function main(): Promise<string> {
 	using packing = mkdtempDisposableSync(join(root, '.flotilla/packing-'));
 	const beside = packing.path;
 	const workspaces = stale.flatMap(({ name }) => ['--workspace', name]);
-	const options = ['--ignore-scripts', '--silent', '--pack-destination', beside];
+	// Relative, because the shell on Windows would split a path with a space.
+	const options = ['--ignore-scripts', '--silent', '--pack-destination', relative(root, beside)];
 	if (stale.length > 0) npm('pack', ...options, ...workspaces);
 	await Promise.all(stale.map((one) => lint(one, beside)));
 	for (const { file } of stale) renameSync(join(beside, file), join(directory, file));

@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process';
 import { constants } from 'node:os';
-import { delimiter } from 'node:path';
+import { delimiter, normalize } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 const CONDITION = '--conditions=flotilla-src';
@@ -13,9 +13,12 @@ const bin = fileURLToPath(new URL('../node_modules/.bin', import.meta.url));
  */
 export function runCommand([command, ...args], environment = {}) {
 	const { PATH, NODE_OPTIONS = '' } = process.env;
-	const child = spawn(command, args, {
+	// On Windows, the tools are batch files, which need a shell. It gets one line, in which paths may have spaces.
+	const shell = process.platform === 'win32' && command !== 'node';
+	const line = [normalize(command), ...args.map((arg) => `"${arg}"`)].join(' ');
+	const child = spawn(shell ? line : command, shell ? [] : args, {
 		stdio: 'inherit',
-		shell: process.platform === 'win32',
+		shell,
 		env: {
 			...process.env,
 			PATH: `${bin}${delimiter}${PATH}`,

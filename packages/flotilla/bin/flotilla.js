@@ -76,8 +76,8 @@ function endWithNpm() {
 function restartFromSources() {
 	const node = process.execPath;
 	const args = [...process.execArgv, SOURCES, here, ...process.argv.slice(2)];
-	// Replaces this process. Windows cannot, and starts a child.
-	if (process.execve) process.execve(node, [node, ...args], process.env);
+	// Replaces this process. On Windows the function exists but throws, so a child runs there.
+	if (process.platform !== 'win32') process.execve(node, [node, ...args], process.env);
 	const child = spawn(node, args, { stdio: 'inherit' });
 	for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) {
 		process.on(signal, () => child.kill(signal));

@@ -70,6 +70,7 @@ async function startDetached(directory: string): Promise<string> {
 	const child = spawn(process.execPath, args, {
 		env,
 		detached: true,
+		windowsHide: true,
 		stdio: ['ignore', 'pipe', log.fd],
 	});
 	const output = child.stdout as Readable;

@@ -50,6 +50,7 @@ export class AppChild<Message> {
 			// Ctrl-C in a terminal then reaches only this process, which asks the child once. A child that is asked twice
 			// drops its calls.
 			detached: true,
+			windowsHide: true,
 		});
 		this.#process = child;
 		child.on('message', (message) => onMessage(message as Message));
@@ -62,7 +63,10 @@ export class AppChild<Message> {
 	 * has ended.
 	 */
 	async stop(signal: NodeJS.Signals, lateMs: number): Promise<void> {
-		this.#process.kill(signal);
+		// On Windows, each signal kills. A child also stops when its channel closes: see `endAfterParent`.
+		const isAsked = process.platform === 'win32' && signal !== 'SIGKILL' && this.#process.connected;
+		if (isAsked) this.#process.disconnect();
+		else this.#process.kill(signal);
 		const late = setTimeout(() => this.kill(), lateMs);
 		await this.ended;
 		clearTimeout(late);

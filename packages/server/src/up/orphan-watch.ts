@@ -16,7 +16,10 @@ const WATCH = `
  * @param orphanMs How long it may then take to stop gracefully.
  */
 export function endAfterParent(orphanMs = 3_000): void {
-	process.once('disconnect', () => process.kill(process.pid, 'SIGTERM'));
+	process.once('disconnect', () => {
+		// On Windows, a signal would not reach the listeners.
+		if (!process.emit('SIGTERM', 'SIGTERM')) process.kill(process.pid, 'SIGTERM');
+	});
 	// The channel must not keep a process alive that has finished.
 	process.channel?.unref();
 	const workerData = { parent: process.ppid, orphanMs };

@@ -67,6 +67,7 @@ export {
 	type KnownField,
 	keySchemas,
 	knownFields,
+	leavesOfAll,
 	unknownFields,
 } from './contract/unknown-fields.ts';
 export { wireForm } from './contract/wire-form.ts';

@@ -69,11 +69,11 @@ test('query values become what the schema says', () => {
 });
 
 test('text that is not a number or boolean stays a string, and the validation rejects it', () => {
-	for (const text of ['', '0x10', '1_000', '01', '1.', '+1', 'Infinity', ' 1', 'NaN']) {
+	for (const text of ['0x10', '1_000', '01', '1.', '+1', 'Infinity', ' 1', 'NaN']) {
 		const query = `limit=${encodeURIComponent(text)}`;
 		assert.deepEqual(read('GET /x', Filter, { query }), { limit: text });
 	}
-	assert.deepEqual(read('GET /x', Filter, { query: 'open=TRUE' }), { open: 'TRUE' });
+	assert.deepEqual(read('GET /x', Filter, { query: 'open=maybe' }), { open: 'maybe' });
 });
 
 test('a list is given by repeating its key, also once', () => {
@@ -193,5 +193,42 @@ test('a contract whose query would have to carry objects is rejected at once', (
 	assert.throws(
 		() => read('GET /x', Nested, {}),
 		(error) => isFlotillaError(error, 'FLOTILLA_CONTRACT_INVALID'),
+	);
+});
+
+test('the usual spellings of lists, empty values and checkboxes give the same input', () => {
+	const Search = z.object({
+		status: z.array(z.enum(['open', 'paid'])).optional(),
+		ids: z.array(z.int()).optional(),
+		days: z.array(z.iso.date()).optional(),
+		tags: z.array(z.string()).optional(),
+		since: z.iso.datetime().optional(),
+		limit: z.int().optional(),
+		name: z.string().min(1).optional(),
+		text: z.string().optional(),
+		any: z.unknown().optional(),
+		urgent: z.boolean().optional(),
+	});
+	const cases: readonly (readonly [string, object])[] = [
+		[
+			'status=open&status=paid status[]=open&status[]=paid status[1]=paid&status[0]=open status=open,paid',
+			{ status: ['open', 'paid'] },
+		],
+		['ids=1,2 ids=1&ids=2 ids%5B%5D=1&ids%5B%5D=2 ids=1,2, ids=&ids=1&ids=2', { ids: [1, 2] }],
+		['days=2027-01-01,2027-01-02', { days: ['2027-01-01', '2027-01-02'] }],
+		['since= limit= status= ids[]= name= urgent=', {}],
+		['urgent=true urgent=on urgent=1 urgent=True', { urgent: true }],
+		['urgent=false urgent=off urgent=0 urgent=False', { urgent: false }],
+		// These texts are values.
+		['tags=a,b tags[]=a,b', { tags: ['a,b'] }],
+		['text=&tags=&any=', { text: '', tags: [''], any: '' }],
+		['text=a,b&name=on', { text: 'a,b', name: 'on' }],
+	];
+	for (const [queries, expected] of cases)
+		for (const query of queries.split(' '))
+			assert.deepEqual(read('GET /x', Search, { query }), expected, query);
+	assert.deepEqual(
+		pathsOf(() => read('GET /x', Search, { query: 'text[]=a' })),
+		['/text[]'],
 	);
 });

@@ -16,7 +16,7 @@ import {
 import { BracketFields } from './bracket-fields.ts';
 import type { Query } from './query-string.ts';
 import { isObject, rejectMarked, shortened } from './strict-json.ts';
-import { TextField, valueOfKey } from './text-fields.ts';
+import { plainPairs, TextField, valueOfKey } from './text-fields.ts';
 import { UnknownFieldsError } from './unknown-fields-error.ts';
 
 /** The parts of a request that become the input of an operation. */
@@ -135,7 +135,8 @@ export class RequestInput {
 
 	#addQuery(input: Input, query: Query, issues: Issue[]): void {
 		const { otherFields, shape } = this.#http;
-		for (const [key, texts] of this.#queryBrackets.take(query, input)) {
+		const fieldOf = (key: string) => this.#texts.get(this.#queryFields.get(key) ?? '');
+		for (const [key, texts] of plainPairs(this.#queryBrackets.take(query, input), fieldOf)) {
 			const field =
 				this.#queryFields.get(key) ??
 				(otherFields === 'query' && this.#isFurther(key) ? key : undefined);
@@ -151,12 +152,10 @@ export class RequestInput {
 
 	#fromForm(form: Query): Input {
 		const body: Input = {};
-		for (const [key, texts] of this.#formBrackets.take(form, body)) {
-			const field = this.#texts.get(key);
-			// A browser also sends the inputs that were left empty.
-			if (field?.takesStrings === false && texts.join() === '') continue;
+		const fieldOf = (key: string) => this.#texts.get(key);
+		for (const [key, texts] of plainPairs(this.#formBrackets.take(form, body), fieldOf)) {
 			const isWanted = this.#places.get(key) === 'body' || this.#isFurther(key);
-			body[key] = isWanted ? valueOfKey(field, key, texts) : texts;
+			body[key] = isWanted ? valueOfKey(fieldOf(key), key, texts) : texts;
 		}
 		return body;
 	}

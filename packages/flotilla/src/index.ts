@@ -8,7 +8,7 @@
 
 export type { Consistency } from './context/consistency.ts';
 export type { CallOptions, Client, Result } from './contract/client.ts';
-export { type Contract, contract } from './contract/contract.ts';
+export { type Contract, contract, type Register } from './contract/contract.ts';
 export { DeclaredError, isDeclaredError } from './contract/declared-error.ts';
 export {
 	type AwaitOutcome,

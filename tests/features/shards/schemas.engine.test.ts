@@ -177,7 +177,7 @@ test('other roles write as before, and no policy hides a tenant from the map', {
 		);
 	const asRole = Object.assign(new URL(url), { username: role, password: 'secret' }).href;
 	const home = await shards.start(tables, { databases: shards.engineOf(1, asRole) });
-	const second = await shards.start(tables, { shard: 2, logLevel: 'silent' });
+	const second = await shards.start(tables, { shard: 2, logLevel: 'error' });
 	await assert.rejects(second.ready(), isCausedBy(/notes.*BYPASSRLS/s));
 	await Promise.all([home.close(), second.close()]);
 	await shards.startAll(tables);

@@ -29,7 +29,8 @@ export function failureOf(
 	}
 	if (isFlotillaError(thrown) && isErrorCode(thrown.code)) {
 		if (thrown.details.operation === operation.address) return withExternalEffects(thrown, call);
-		if (passesOn(thrown.code)) return withEffect(thrown, call);
+		// A tenant travels with the call, so every caller further up lacks it too.
+		if (passesOn(thrown.code) || thrown.details.lacksTenant) return withEffect(thrown, call);
 	}
 	return handlerFailed(call, thrown);
 }

@@ -1,4 +1,5 @@
 import { AsyncLocalStorage, AsyncResource } from 'node:async_hooks';
+import { FlotillaError } from '../errors/flotilla-error.ts';
 import type { Context } from './context.ts';
 
 // The only one that every call enters: each further AsyncLocalStorage adds about 200 ns to every call.
@@ -13,6 +14,14 @@ export function currentContext(): Context | undefined {
 export function currentTenant(): string | undefined {
 	const context = storage.getStore();
 	return context?.principal?.tenant ?? context?.tenant;
+}
+
+/** See `requireTenant` of the environment. */
+export function requireTenant(): string {
+	const tenant = currentTenant();
+	if (tenant !== undefined) return tenant;
+	const message = 'This operation works for a tenant, but its caller has none.';
+	throw new FlotillaError('FLOTILLA_FORBIDDEN', message, { details: { lacksTenant: true } });
 }
 
 /** Runs `work`, with everything that it awaits, in `context`. `Clock.detach` leaves it. */

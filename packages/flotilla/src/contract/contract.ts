@@ -24,6 +24,25 @@ export interface Contract<
 }
 
 /**
+ * Facts about an app for the compiler. With `scopes`, it rejects any other one in the `auth` of a contract.
+ *
+ * @example
+ * declare module 'flotilla' {
+ *   interface Register { scopes: 'user' | 'admin' }
+ * }
+ */
+// biome-ignore lint/suspicious/noEmptyInterface: an app adds its members
+export interface Register {}
+
+type RegisteredScopes = Register extends { readonly scopes: infer Scope extends string }
+	? {
+			readonly [Kind in 'queries' | 'commands']?: Readonly<
+				Record<string, object & { readonly auth?: 'public' | Scope | readonly Scope[] }>
+			>;
+		}
+	: unknown;
+
+/**
  * Defines a contract.
  *
  * @param name The service's name: `a-z`, `0-9` and `-`, starting with a letter, at most 40.
@@ -36,10 +55,10 @@ export interface Contract<
  *   },
  * });
  */
-export function contract<const Name extends string, const Definition extends ContractDefinition>(
-	name: Name,
-	definition: Definition,
-): Contract<Name, Definition> {
+export function contract<
+	const Name extends string,
+	const Definition extends ContractDefinition & RegisteredScopes,
+>(name: Name, definition: Definition): Contract<Name, Definition> {
 	if (!/^[a-z][a-z0-9-]{0,39}$/.test(name)) {
 		throwInvalidContract(
 			`The contract name '${name}' must be 1 to 40 of a-z, 0-9 and -, starting with a letter.`,

@@ -101,6 +101,13 @@ export interface BaseEnvironment<C, N extends Needs, U> extends EventSource<C>, 
 	 */
 	currentTenant(): string | undefined;
 
+	/**
+	 * Like `currentTenant`, for code that makes no sense without a tenant.
+	 *
+	 * @throws {FlotillaError} `FLOTILLA_FORBIDDEN`: there is none.
+	 */
+	requireTenant(): string;
+
 	/** Keys, signatures and password hashes. */
 	readonly crypto: Cryptography;
 

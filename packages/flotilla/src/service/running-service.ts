@@ -2,7 +2,7 @@ import type { CallPipeline } from '../call/call-pipeline.ts';
 import { createClient, type Invoker } from '../call/client.ts';
 import type { Logger } from '../call/logger.ts';
 import { ResilientCallers } from '../call/resilient-callers.ts';
-import { currentTenant } from '../context/current.ts';
+import { currentTenant, requireTenant } from '../context/current.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import type { Host } from '../host/host.ts';
 import type { LogLevel } from '../host/logs.ts';
@@ -131,6 +131,7 @@ function environmentOf(
 		settings,
 		crypto: cryptographyOfCalls(host.crypto),
 		currentTenant,
+		requireTenant,
 		resilient: resilientCallers.resilient,
 		log,
 		tx: (work: never) => logLateFailure(host, transact(work)),

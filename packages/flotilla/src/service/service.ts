@@ -111,6 +111,26 @@ export interface ServiceOptions<
 	readonly eventRetentionMs?: number;
 }
 
+/** Lets the compiler infer the names of the handlers. */
+interface HandlerNames<Q extends string, M extends string> {
+	readonly queries?: { readonly [Name in Q]?: unknown };
+	readonly commands?: { readonly [Name in M]?: unknown };
+}
+
+type Misspelt<Names extends string, Operations> = string extends Names
+	? never
+	: Exclude<Names, keyof NonNullable<Operations>>;
+
+type OrMessage<C, Names extends string> = [Names] extends [never]
+	? C
+	: `a contract with the operation '${Names}', which has a handler`;
+
+/** The contract, unless a handler is misspelt. The compiler would name that only in the fifth line of an error about the implementation. */
+type Knowing<C extends Contract, Q extends string, M extends string> = OrMessage<
+	C,
+	NoInfer<Misspelt<Q, C['definition']['queries']> | Misspelt<M, C['definition']['commands']>>
+>;
+
 /**
  * Implements a contract.
  *
@@ -121,23 +141,25 @@ export interface ServiceOptions<
  *   queries: { greet: ({ name }) => ({ text: `Hello, ${name}!` }) },
  * }));
  */
-export function service<C extends Contract>(
-	contract: C,
+export function service<C extends Contract, Q extends string = never, M extends string = never>(
+	contract: Knowing<C, Q, M>,
 	implement: (
 		environment: Environment<C, Readonly<Record<never, never>>>,
-	) => Implementation<C, Readonly<Record<never, never>>>,
+	) => Implementation<C, Readonly<Record<never, never>>> & HandlerNames<Q, M>,
 ): Service;
 export function service<
 	C extends Contract,
 	const N extends Needs,
 	S extends Schema = never,
 	const U extends readonly Feature[] = [],
+	Q extends string = never,
+	M extends string = never,
 >(
-	contract: C,
+	contract: Knowing<C, Q, M>,
 	options: ServiceOptions<N, S, U>,
 	implement: (
 		environment: Environment<C, N, U[number]> & { readonly settings: OutputOf<S> },
-	) => Implementation<C, N, U[number]>,
+	) => Implementation<C, N, U[number]> & HandlerNames<Q, M>,
 ): Service;
 export function service(
 	contract: Contract,

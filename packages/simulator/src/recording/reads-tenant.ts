@@ -1,6 +1,6 @@
 import type { Sources } from './sources.ts';
 
-const CALLS_CURRENT_TENANT = /\bcurrentTenant\(/;
+const CALLS_CURRENT_TENANT = /\b(?:current|require)Tenant\(/;
 const TENANT_OF_PRINCIPAL = /\bprincipal[!?]?\.tenant\b/;
 
 /** Whether it is no guess that the app has tenants. */

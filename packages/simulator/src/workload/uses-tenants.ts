@@ -2,7 +2,7 @@ import type { App } from 'flotilla';
 import type { Sources } from '../recording/sources.ts';
 import { importsFileLater } from './later-imports.ts';
 
-const CURRENT_TENANT = /\bcurrentTenant\b/;
+const CURRENT_TENANT = /\b(?:current|require)Tenant\b/;
 const NAMES_TENANT = /\btenant\b/;
 
 /** Such as in `{ errors, principal }`, which only declares the variable. */

@@ -1,5 +1,5 @@
 import type { Logger } from '../../../call/logger.ts';
-import { currentContext, currentTenant } from '../../../context/current.ts';
+import { currentContext, currentTenant, requireTenant } from '../../../context/current.ts';
 import { FlotillaError } from '../../../errors/flotilla-error.ts';
 import type { Host } from '../../../host/host.ts';
 import type { Limits } from '../../../limits.ts';
@@ -38,7 +38,15 @@ export function checkerOf(
 	const tx = async (): Promise<never> => {
 		throw new FlotillaError('FLOTILLA_TX_SECOND', 'The handler of a saga has called `tx`.');
 	};
-	const members = { saga, tx, settings, currentTenant, crypto: host.crypto, log: silent };
+	const members = {
+		saga,
+		tx,
+		settings,
+		currentTenant,
+		requireTenant,
+		crypto: host.crypto,
+		log: silent,
+	};
 	const environment = new Proxy(members, {
 		get: (_, name) => (Object.hasOwn(members, name) ? Reflect.get(members, name) : inert),
 	});

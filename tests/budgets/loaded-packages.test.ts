@@ -10,6 +10,7 @@ const parts = {
 	proxy: /\/src\/proxy[/.]/,
 	undici: /\/node_modules\/undici\//,
 	graphql: /\/(?:src|node_modules)\/graphql\//,
+	mcp: /\/src\/mcp\/|\/@modelcontextprotocol\//,
 	grpc: /\/src\/grpc[/.]/,
 	protobuf: /\/(?:src|@bufbuild)\/protobuf[/.]/,
 	jose: /\/node_modules\/jose\//,
@@ -36,6 +37,7 @@ test('a gateway loads an optional part only when it is configured, also by a lat
 		rest: ['gateway'],
 		proxy: ['proxy', 'undici'],
 		graphql: ['graphql'],
+		mcp: ['mcp'],
 		'jwt and docs': ['jose', 'api-page'],
 		grpc: ['grpc', 'protobuf'],
 	});

@@ -49,6 +49,9 @@ async function gatewayScenario(): Promise<void> {
 	assert.equal(await statusOf('/graphql?query={__typename}'), 200);
 	endStep('graphql');
 
+	await server.reconfigure({ docs: false, mcp: { operations: ['hello.greet'] } });
+	endStep('mcp');
+
 	await server.reconfigure({
 		auth: jwt({ issuer: 'a', audience: 'a', keys: async () => ({ keys: [] }) }),
 	});

@@ -29,10 +29,15 @@ interface FurtherHeaders {
 	readonly exposed: readonly string[];
 }
 
-/** The headers that carry fields, versions, idempotency keys and tokens. */
+/**
+ * The headers that carry fields, versions, idempotency keys and tokens.
+ *
+ * @param ofProtocols Further request headers, of the optional protocols that are served.
+ */
 export function headersOfContracts(
 	contracts: readonly Contract[],
 	tokens: TokenSources,
+	ofProtocols: readonly string[] = [],
 ): FurtherHeaders {
 	const bindings = contracts
 		.flatMap(({ operations }) => [...operations.values()])
@@ -40,6 +45,7 @@ export function headersOfContracts(
 	return {
 		taken: [
 			...tokens.headerNames,
+			...ofProtocols,
 			...contracts.flatMap((contract) =>
 				[...contract.operations.values()].map((one) => keyHeaderOf(contract, one)),
 			),

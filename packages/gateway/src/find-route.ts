@@ -3,7 +3,7 @@ import type { Contract } from 'flotilla';
 import type { GatewayOptions } from './gateway.ts';
 import { proxiedMethods } from './gateway-routes.ts';
 import { resolveGatewayLimits } from './limits.ts';
-import { graphqlPath, ownPaths } from './own-routes.ts';
+import { graphqlPath, mcpPath, ownPaths } from './own-routes.ts';
 import { loadPages } from './pages/page-directory.ts';
 import { PageRoutes } from './pages/page-routes.ts';
 import type { ProxyRoute } from './proxy-route.ts';
@@ -45,7 +45,9 @@ interface Entry {
 export async function findRoute(
 	contracts: readonly Contract[],
 	options: {
-		readonly [Name in 'docs' | 'pages' | 'rates' | 'routes']?: GatewayOptions[Name] | undefined;
+		readonly [Name in 'docs' | 'mcp' | 'pages' | 'rates' | 'routes']?:
+			| GatewayOptions[Name]
+			| undefined;
 	} & { readonly [Name in 'graphql' | 'grpc']?: GatewayOptions[Name] | false | undefined },
 	{ method, path }: { readonly method: string; readonly path: string },
 ): Promise<FoundRoute | undefined> {
@@ -70,6 +72,7 @@ export async function findRoute(
 	for (const entry of options.grpc ? await grpcEntries(contracts) : []) add(['POST'], entry);
 	for (const own of ownPaths) add(['GET'], { path: own, auth: 'public', targets: ['the gateway'] });
 	if (options.graphql) add(['GET', 'POST'], { path: graphqlPath, targets: ['GraphQL'] });
+	if (options.mcp) add(['POST'], { path: mcpPath, targets: ['MCP'] });
 	if (options.docs !== false) {
 		add(['GET'], { path: '/docs/*', auth: 'public', targets: ['the API page'] });
 	}

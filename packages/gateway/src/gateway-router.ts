@@ -5,9 +5,9 @@ import type { Verifier } from './credentials/verifier.ts';
 import { addGatewayRoutes, type GatewayRoute } from './gateway-routes.ts';
 import type { GraphqlHandler } from './graphql/graphql-handler.ts';
 import type { GrpcHandler } from './grpc/grpc-handler.ts';
-import type { HandlerRules, LastingParts } from './handler-parts.ts';
+import type { HandlerParts, HandlerRules, LastingParts } from './handler-parts.ts';
 import { OperationHandler } from './operation-handler.ts';
-import { type ApiTitles, addOwnRoutes, graphqlPath, ownPaths } from './own-routes.ts';
+import { type ApiTitles, addOwnRoutes, graphqlPath, mcpPath, ownPaths } from './own-routes.ts';
 import type { LoadedPages } from './pages/page-directory.ts';
 import { PageRoutes, servePage } from './pages/page-routes.ts';
 import type { Rates } from './rates/rates.ts';
@@ -27,6 +27,8 @@ export interface RouterRules extends HandlerRules, ApiTitles {
 	readonly rates: Rates;
 	/** Makes the handler of `/graphql`; absent when it is not served. */
 	readonly graphql: ((parts: LastingParts) => GraphqlHandler) | undefined;
+	/** Makes the handler of `/mcp`; absent when it is not served. */
+	readonly mcp: ((parts: HandlerParts & ApiTitles) => Serve) | undefined;
 }
 
 /** The routes of one configuration. It owns nothing that needs closing, so a replaced one just finishes its requests. */
@@ -47,6 +49,7 @@ export class GatewayRouter {
 		const allowedOf = (endpoints: readonly Endpoint[]): AllowedMethods => {
 			const allowed = new AllowedMethods(endpoints, ownPaths);
 			if (options.graphql !== undefined) allowed.addPaths([graphqlPath], 'GET', 'POST');
+			if (options.mcp !== undefined) allowed.addPaths([mcpPath], 'POST');
 			return allowed;
 		};
 		this.allowed = allowedOf(this.#endpoints);
@@ -77,6 +80,7 @@ export class GatewayRouter {
 		}
 		const graphql = options.graphql?.(options);
 		if (graphql !== undefined) table.add(['GET', 'POST'], graphqlPath, graphql.serve.bind(graphql));
+		if (options.mcp !== undefined) table.add(['POST'], mcpPath, options.mcp(options));
 		addOwnRoutes(table, options, graphql !== undefined);
 		this.#pages.addTo(table);
 		await addGatewayRoutes(table, this.allowed, options);

@@ -14,6 +14,7 @@ import { GatewayTls, type GatewayTlsOptions, type RenewedTls } from './gateway-t
 import type { Link } from './graphql-link.ts';
 import { type GatewayLimits, resolveGatewayLimits } from './limits.ts';
 import { type GatewayListener, listen } from './listener.ts';
+import type { McpOptions } from './mcp/options.ts';
 import { loadPages, type Pages } from './pages/page-directory.ts';
 import { LocalRateCounter } from './rates/rate-counter.ts';
 import { Rates } from './rates/rates.ts';
@@ -59,6 +60,8 @@ export interface GatewayOptions {
 	 * `introspection: false`, clients cannot read the schema. Off by default.
 	 */
 	readonly graphql?: true | { readonly links?: readonly Link[]; readonly introspection?: boolean };
+	/** Serves chosen operations as tools at `/mcp`, which needs the package `@modelcontextprotocol/server`. Off by default. */
+	readonly mcp?: McpOptions;
 	/** Files for browsers. They cannot replace paths of the contracts or of the gateway itself. */
 	readonly pages?: readonly Pages[];
 	/**
@@ -196,6 +199,8 @@ export async function openServer(
 	};
 }
 
+const mcpHeaders = ['mcp-method', 'mcp-name', 'mcp-protocol-version'];
+
 interface FixedParts {
 	readonly fleet: Fleet;
 	readonly rates: Rates;
@@ -222,7 +227,11 @@ async function loadRules(
 		description: rules.description,
 		pages: await Promise.all((await pagesOf(fleet, rules)).map(loadPages)),
 		crossOrigin:
-			rules.cors && new CrossOrigin(rules.cors, headersOfContracts(fleet.contracts, tokens)),
+			rules.cors &&
+			new CrossOrigin(
+				rules.cors,
+				headersOfContracts(fleet.contracts, tokens, rules.mcp && mcpHeaders),
+			),
 		routes,
 		transforms: rules.transforms ?? [],
 		addresses: new ClientAddresses(rules.trustedProxies ?? [], (address) =>
@@ -230,6 +239,7 @@ async function loadRules(
 		),
 		rates: rates.with(countedRates(rules.rates ?? [], fleet.contracts, routes)),
 		graphql: rules.graphql && (await loadGraphql(fleet, rules.graphql)),
+		mcp: rules.mcp && (await loadMcp(fleet, rules.mcp)),
 	};
 }
 
@@ -287,6 +297,31 @@ async function loadGraphql(
 	const { links = [], introspection = true } = options === true ? {} : options;
 	const schema = graphqlSchema(fleet.contracts, links);
 	return (parts) => new GraphqlHandler(parts, { schema, introspection });
+}
+
+/**
+ * Loads MCP only where it is served. The SDK is an optional peer, which a static import would make every build need.
+ *
+ * @throws {FlotillaError} `FLOTILLA_CONFIGURATION`: an operation cannot be a tool, or the SDK is not installed.
+ */
+async function loadMcp(
+	fleet: Fleet,
+	{ operations, instructions }: McpOptions,
+): Promise<NonNullable<RouterRules['mcp']>> {
+	const { toolsOf } = await import('./mcp/tools.ts');
+	const { McpHandler } = await import('./mcp/mcp-handler.ts');
+	const tools = toolsOf(fleet.contracts, operations);
+	const sdk = await import('@modelcontextprotocol/server').catch((cause) => {
+		if (cause?.code !== 'ERR_MODULE_NOT_FOUND') throw cause;
+		throwInvalidOptions(
+			'mcp needs a package that is missing. Run `npm install @modelcontextprotocol/server`',
+			cause,
+		);
+	});
+	return (parts) => {
+		const handler = new McpHandler(parts, { sdk, tools, instructions });
+		return handler.serve.bind(handler);
+	};
 }
 
 async function pagesOf(

@@ -46,6 +46,7 @@ export {
 	resolveGatewayLimits,
 } from './limits.ts';
 export { type GatewayListener, type ListenOptions, listen } from './listener.ts';
+export type { McpOptions } from './mcp/options.ts';
 export {
 	type GatewayHandler,
 	type GatewayHandlerOptions,

@@ -291,6 +291,8 @@ export const fixedLimits = {
 	graphqlFreeCost: 2_000,
 	/** Calls of one GraphQL request in flight; further ones wait. */
 	graphqlCallsInFlight: 50,
+	/** Characters of the name of an MCP tool, which is what the APIs of models accept; the gateway does not start with a longer one. */
+	mcpToolNameLength: 64,
 	/** How long a request of a proxy route counts as new. Afterwards it has to make room for new ones. */
 	proxyLastingMs: 1_000,
 	/** How long a request waits for a connection to an external service before it goes to another target, if there is one. At most half of its remaining time. */

@@ -14,6 +14,7 @@ export interface ApiTitles {
 }
 
 export const graphqlPath = '/graphql';
+export const mcpPath = '/mcp';
 
 /** The paths that the gateway reserves for itself. */
 export const ownPaths: readonly string[] = ['/openapi.json', '/health/live', '/health/ready'];

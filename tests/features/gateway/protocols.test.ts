@@ -18,7 +18,9 @@ import {
 	type Texts,
 } from './testing-protocols.ts';
 
-const served = { port: 0, docs: false, grpc: true, graphql: true, auth: testTokens } as const;
+const probes = ['find', 'member', 'held', 'hurried', 'broken', 'enter'];
+const mcp = { operations: [...probes.map((name) => `probe.${name}`), 'jobs.start'] };
+const served = { port: 0, docs: false, grpc: true, graphql: true, mcp, auth: testTokens } as const;
 const as = (token: string, more: Texts = {}) => ({
 	headers: { authorization: `Bearer ${token}`, ...more },
 });

@@ -4,13 +4,15 @@
  * @module
  */
 
+import { AsyncLocalStorage } from 'node:async_hooks';
 import { once } from 'node:events';
 import { connect, constants } from 'node:http2';
 import { text } from 'node:stream/consumers';
 import type { ServiceError } from '@grpc/grpc-js';
 import { capitalized, knownFields, type Operation } from 'flotilla/internal';
-import { Agent, request } from 'undici';
+import { Agent, fetch, request } from 'undici';
 import { detailsOf, errorInfoOf, ReflectingClient } from './testing-grpc.ts';
+import { connectMcp, textOf } from './testing-mcp.ts';
 
 export type Texts = Readonly<Record<string, string>>;
 
@@ -162,6 +164,37 @@ async function grpc(url: string): Promise<ProtocolClient> {
 	};
 }
 
+/** The official client has the same credentials for all calls, and hides the headers of a rejection. Its `fetch` adds both. */
+async function mcp(url: string, pool?: Agent.Options): Promise<ProtocolClient> {
+	const dispatcher = new Agent(pool);
+	const calls = new AsyncLocalStorage<{ headers?: Texts; rejection?: Result }>();
+	const send = async (target: URL, init: { headers: Headers }) => {
+		const call = calls.getStore() ?? {};
+		const headers = { ...Object.fromEntries(init.headers), ...call.headers };
+		const response = await fetch(target, { ...init, headers, dispatcher });
+		if (response.ok) return response;
+		const { code, effect } = JSON.parse(await response.clone().text());
+		call.rejection = { code, effect, hasRetryDelay: response.headers.has('retry-after') };
+		return response;
+	};
+	const client = await connectMcp(url, { fetch: send as never });
+	return {
+		async call({ service, name }, input, { headers = {}, ...options }) {
+			const call: { headers: Texts; rejection?: Result } = { headers };
+			const params = { name: `${service}_${name}`, arguments: input };
+			try {
+				const result = await calls.run(call, () => client.callTool(params, options));
+				if (!result.isError) return { value: result.structuredContent as Texts };
+				const { code, effect, retryAfterMs } = JSON.parse(textOf(result));
+				return { code, effect, hasRetryDelay: retryAfterMs > 0 };
+			} catch (error) {
+				return call.rejection ?? Promise.reject(error);
+			}
+		},
+		[Symbol.dispose]: () => void dispatcher.destroy(),
+	};
+}
+
 /** Each opens a client for the services of `openTestGateway`. */
 export const protocols: Readonly<
 	Record<string, (url: string, pool?: Agent.Options) => ProtocolClient | Promise<ProtocolClient>>
@@ -170,5 +203,6 @@ export const protocols: Readonly<
 	'REST on HTTP/2': (url) => rest(http2(url)),
 	GraphQL: (url, pool) => graphql(http1(url, pool)),
 	gRPC: grpc,
+	MCP: mcp,
 	Connect: (url, pool) => connectJson(http1(url, pool)),
 };

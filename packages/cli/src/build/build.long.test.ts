@@ -19,7 +19,8 @@ import { BUNDLE } from './runtime/manifest.ts';
 
 const PROJECT = {
 	'package.json': '{ "type": "module" }',
-	'flotilla.config.ts': "export default { port: 0, pages: [{ at: '/', directory: './public' }] };",
+	'flotilla.config.ts':
+		"export default { port: 0, pages: [{ at: '/', directory: './public' }], mcp: { operations: ['words.list'] } };",
 	'app.ts': `import { once } from 'node:events';
 		import { Worker } from 'node:worker_threads';
 		import { app, contract, service } from 'flotilla';
@@ -109,7 +110,7 @@ test('a build backs up and restores', async () => {
 });
 
 for (const command of ['run', 'up']) {
-	test(`${command} of a build has pages, threads, files of packages, and operator commands`, async () => {
+	test(`${command} of a build has pages, tools, threads, files of packages, and operator commands`, async () => {
 		const child = start([command, '--json', '--telemetry', 'local']);
 		const end = ended(child);
 		try {
@@ -119,6 +120,15 @@ for (const command of ['run', 'up']) {
 			assert.equal(await get('/v1/words'), '["migration","thread","package"]');
 			assert.equal(await get('/'), 'page');
 			assert.match(await get('/docs'), /<script/);
+			const called = await fetch(`${JSON.parse(line).url}/mcp`, {
+				method: 'POST',
+				headers: {
+					'content-type': 'application/json',
+					accept: 'application/json, text/event-stream',
+				},
+				body: '{"jsonrpc":"2.0","id":1,"method":"tools/call","params":{"name":"words_list"}}',
+			});
+			assert.match(await called.text(), /"result":\["migration"/);
 			assert.match(
 				(await ended(start(['admin', 'processes', 'list', '--json']))).stdout,
 				/words@1/,

@@ -84,7 +84,7 @@ interface PipelineParts {
 }
 
 /**
- * The path of every call from outside, whatever its protocol: REST, GraphQL and gRPC only translate. Call `admit`
+ * The path of every call from outside, whatever its protocol: REST, GraphQL, gRPC and MCP only translate. Call `admit`
  * before a body is read, `awaitTurnToParse` when it has arrived, and then `invoke` or `stream`.
  */
 export class OperationPipeline {

@@ -77,6 +77,8 @@ export interface Config {
 	readonly grpc?: boolean | { readonly lock: ContractsLock } | undefined;
 	/** Also serves the operations at `/graphql`. With `introspection: false`, clients cannot read the schema. */
 	readonly graphql?: boolean | { readonly links?: readonly Link[]; readonly introspection?: boolean } | undefined;
+	/** Serves these operations as tools at `/mcp`, which needs `@modelcontextprotocol/server`. */
+	readonly mcp?: { readonly operations: readonly string[]; readonly instructions?: string } | undefined;
 	/** Routes beside those of the contracts. */
 	readonly routes?: readonly GatewayRoute[] | undefined;
 	/** Changes the REST responses of operations. */

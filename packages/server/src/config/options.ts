@@ -291,6 +291,16 @@ const gateway: Options = {
 			'Also serves the operations [at `/graphql`](../optional/grpc-and-graphql.md#query-with-graphql). With `introspection: false`, clients cannot read the schema.',
 		isReloadable: true,
 	},
+	mcp: {
+		type: object(
+			'{ readonly operations: readonly string[]; readonly instructions?: string }',
+			{ operations: list(string(), "a list such as ['orders.place']"), instructions: string() },
+			['operations'],
+		),
+		description:
+			'Serves these operations [as tools at `/mcp`](../optional/mcp.md), which needs `@modelcontextprotocol/server`.',
+		isReloadable: true,
+	},
 	routes: {
 		type: list({ ...anyObject, typescript: 'GatewayRoute' }, 'a list of proxy(...) and route(...)'),
 		description:

@@ -15,10 +15,10 @@ export async function gatewayRulesOf(settings: Settings, fleet: Fleet): Promise<
 /** Returns those options without `auth`. */
 export function rulesOf(settings: Settings): GatewayRules {
 	const { pages, cors, routes, transforms, errors, rates, trustedProxies } = settings;
-	const { docs, graphql, title, version, description } = settings;
+	const { docs, graphql, mcp, title, version, description } = settings;
 	return {
 		...defined({ pages, cors, routes, transforms, errors, rates, trustedProxies }),
-		...defined({ title, version, description }),
+		...defined({ mcp, title, version, description }),
 		...(docs === false && { docs }),
 		...(graphql && { graphql }),
 	};

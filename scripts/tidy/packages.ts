@@ -6,6 +6,7 @@ const ROWS: readonly RegExp[] = [
 	/^packages\/(?:checkers|protocols|loader)$/,
 	/^packages\/flotilla$/,
 	/^packages\/(?:conformance|api-page|http|orm)$/,
+	/^packages\/react$/,
 	/^packages\/(?:gateway|engines\/(?!pglite$).+)$/,
 	/^packages\/engines\/pglite$/,
 	/^packages\/opentelemetry$/,

@@ -8,12 +8,18 @@ const parent = fileURLToPath(new URL('../../.flotilla/recipes', import.meta.url)
 
 /** Imports the fence `file=NAME` of a page in `docs`, with those that continue it. The documents' own test checks its types. */
 export async function importFence<T>(page: string, file: string): Promise<T> {
+	using directory = writeFences(page);
+	return await import(pathToFileURL(join(directory.path, file)).href);
+}
+
+/** Writes the fences `file=NAME` of a page in `docs` to a new temporary directory. */
+export function writeFences(page: string): ReturnType<typeof mkdtempDisposableSync> {
 	mkdirSync(parent, { recursive: true });
-	using directory = mkdtempDisposableSync(join(parent, 'page-'));
+	const directory = mkdtempDisposableSync(join(parent, 'page-'));
 	let name: string | undefined;
 	for (const fence of fencesOf(new URL(`../../docs/${page}.md`, import.meta.url))) {
 		if (!fence.words.includes('continues')) name = fileOf(fence);
 		if (name !== undefined) appendFileSync(join(directory.path, name), fence.code);
 	}
-	return await import(pathToFileURL(join(directory.path, file)).href);
+	return directory;
 }

@@ -18,6 +18,7 @@ const OTHERS = {
 	'typescript-5': 'npm:typescript@5.9.3',
 	'@types/node': '^26.0.0',
 	...manifestOf('packages/orm/').peerDependencies,
+	...manifestOf('packages/react/').devDependencies,
 };
 
 export type PackedPackages = Readonly<Record<string, { readonly file: string }>>;

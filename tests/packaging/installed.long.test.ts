@@ -68,6 +68,7 @@ test('every workspace that is not private is packed', () => {
 		'@flotilla/postgres',
 		'@flotilla/protocols',
 		'@flotilla/rabbitmq',
+		'@flotilla/react',
 		'@flotilla/redis',
 		'@flotilla/server',
 		'@flotilla/simulator',

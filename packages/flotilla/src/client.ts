@@ -8,6 +8,7 @@ export { type CausalSessionOptions, causalSession } from './client/causal-sessio
 export { type ServerEvent, serverEvents } from './client/event-stream.ts';
 export type { HttpCallOptions, HttpClientOptions } from './client/gateway.ts';
 export { type HttpClient, httpClient } from './client/http-client.ts';
+export { type LiveClient, type LiveOptions, liveClient } from './client/live-client.ts';
 export { tokenHeader } from './client/token-header.ts';
 export type { Result } from './contract/client.ts';
 export { type Contract, contract } from './contract/contract.ts';

@@ -29,6 +29,7 @@ const WITHOUT_INTERFACE = new Set([
 	'@flotilla/server/snapshot',
 	'flotilla/internal',
 	'flotilla/internal/admin',
+	'flotilla/internal/client',
 	'flotilla/internal/commands',
 	'flotilla/internal/replication',
 	'flotilla/internal/run',

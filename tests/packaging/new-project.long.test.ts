@@ -51,6 +51,26 @@ test(`a new project runs in production and rejects anonymous calls`, async () =>
 	assert.equal(await run.stop('SIGTERM'), 0);
 });
 
+test('a new project builds and runs without the optional peers', async () => {
+	await must('npx flotilla build --out built', directory);
+	await using run = startInShell(
+		'node node_modules/flotilla/bin/flotilla.js run --port 0 --json',
+		join(directory, 'built'),
+		env,
+	);
+	const [, text = ''] = await run.says(/^(\{.*"url".*\})$/m);
+	assert.equal((await fetch(`${JSON.parse(text).url}/health/ready`)).status, 200);
+	assert.equal(await run.stop('SIGTERM'), 0);
+	rmSync(join(directory, 'built'), { recursive: true });
+	const config = join(directory, 'graphql.config.ts');
+	writeFileSync(config, 'export default { graphql: true };');
+	const building = must(`npx flotilla build --config ${config}`, directory);
+	await assert.rejects(
+		building.finally(() => rmSync(config)),
+		/npm install graphql/,
+	);
+});
+
 test("a new project's types check, also those of the platform", async () => {
 	await must('npm run check', directory);
 	await must('npx tsc --skipLibCheck false --checkers 1', directory);
@@ -79,8 +99,22 @@ test('the project runs without its development dependencies, and the health chec
 		const env = environmentOf(process.execPath);
 		const installed = readdirSync(join(image, 'node_modules/@flotilla')).join();
 		assert.match(installed, /server/);
-		assert.doesNotMatch(installed, /cli|simulator|checkers|console/);
+		assert.doesNotMatch(installed, /cli|simulator|checkers|console|mesh/);
+		assert.doesNotMatch(
+			readdirSync(join(image, 'node_modules')).join(),
+			/graphql|modelcontext|react/,
+		);
+		await assert.rejects(
+			must('npx flotilla mesh status', image, env),
+			/List it in the `dependencies`/,
+		);
 		assert.match(await must('npx flotilla migrate', image, env), /migrations ran/);
+		const config = join(image, 'graphql.config.ts');
+		writeFileSync(config, 'export default { graphql: true };');
+		await assert.rejects(
+			must(`npx flotilla run --port 0 --config ${config}`, image, env),
+			/npm install graphql/,
+		);
 		await assert.rejects(must('npx flotilla sim', image, env), /--save-dev @flotilla\/cli/);
 		await using run = startInShell(`${[command, ...args].join(' ')} --port 0`, image, env);
 		const [, port = ''] = await run.says(/Health +http:\/\/[^:]+:(\d+)/);

@@ -3,7 +3,6 @@ import { FlotillaError } from 'flotilla';
 import { isAdmissionRejection } from 'flotilla/internal';
 import type { Verifier } from './credentials/verifier.ts';
 import { addGatewayRoutes, type GatewayRoute } from './gateway-routes.ts';
-import type { GraphqlHandler } from './graphql/graphql-handler.ts';
 import type { GrpcHandler } from './grpc/grpc-handler.ts';
 import type { HandlerParts, HandlerRules, LastingParts } from './handler-parts.ts';
 import { OperationHandler } from './operation-handler.ts';
@@ -26,7 +25,7 @@ export interface RouterRules extends HandlerRules, ApiTitles {
 	readonly routes: readonly GatewayRoute[];
 	readonly rates: Rates;
 	/** Makes the handler of `/graphql`; absent when it is not served. */
-	readonly graphql: ((parts: LastingParts) => GraphqlHandler) | undefined;
+	readonly graphql: ((parts: LastingParts) => Serve) | undefined;
 	/** Makes the handler of `/mcp`; absent when it is not served. */
 	readonly mcp: ((parts: HandlerParts & ApiTitles) => Serve) | undefined;
 }
@@ -79,7 +78,7 @@ export class GatewayRouter {
 			this.allowed.addPaths([path], 'POST');
 		}
 		const graphql = options.graphql?.(options);
-		if (graphql !== undefined) table.add(['GET', 'POST'], graphqlPath, graphql.serve.bind(graphql));
+		if (graphql !== undefined) table.add(['GET', 'POST'], graphqlPath, graphql);
 		if (options.mcp !== undefined) table.add(['POST'], mcpPath, options.mcp(options));
 		addOwnRoutes(table, options, graphql !== undefined);
 		this.#pages.addTo(table);

@@ -287,20 +287,36 @@ async function loadGrpc(
 	return (parts) => new GrpcHandler(parts, lock);
 }
 
+/** Explains the failed import of an optional peer. */
+function missing(option: string, peer: string): (cause: NodeJS.ErrnoException) => never {
+	return (cause) => {
+		if (cause.code !== 'ERR_MODULE_NOT_FOUND') throw cause;
+		throwInvalidOptions(
+			`${option} needs a package that is missing. Run \`npm install ${peer}\``,
+			cause,
+		);
+	};
+}
+
 /** Loads GraphQL only where it is served: its packages take a while. */
 async function loadGraphql(
 	fleet: Fleet,
 	options: NonNullable<GatewayOptions['graphql']>,
 ): Promise<NonNullable<RouterRules['graphql']>> {
-	const { graphqlSchema } = await import('./graphql/schema.ts');
+	const { graphqlSchema } = await import('./graphql/schema.ts').catch(
+		missing('graphql', 'graphql'),
+	);
 	const { GraphqlHandler } = await import('./graphql/graphql-handler.ts');
 	const { links = [], introspection = true } = options === true ? {} : options;
 	const schema = graphqlSchema(fleet.contracts, links);
-	return (parts) => new GraphqlHandler(parts, { schema, introspection });
+	return (parts) => {
+		const handler = new GraphqlHandler(parts, { schema, introspection });
+		return handler.serve.bind(handler);
+	};
 }
 
 /**
- * Loads MCP only where it is served. The SDK is an optional peer, which a static import would make every build need.
+ * Loads MCP only where it is served.
  *
  * @throws {FlotillaError} `FLOTILLA_CONFIGURATION`: an operation cannot be a tool, or the SDK is not installed.
  */
@@ -311,13 +327,9 @@ async function loadMcp(
 	const { toolsOf } = await import('./mcp/tools.ts');
 	const { McpHandler } = await import('./mcp/mcp-handler.ts');
 	const tools = toolsOf(fleet.contracts, operations);
-	const sdk = await import('@modelcontextprotocol/server').catch((cause) => {
-		if (cause?.code !== 'ERR_MODULE_NOT_FOUND') throw cause;
-		throwInvalidOptions(
-			'mcp needs a package that is missing. Run `npm install @modelcontextprotocol/server`',
-			cause,
-		);
-	});
+	const sdk = await import('@modelcontextprotocol/server').catch(
+		missing('mcp', '@modelcontextprotocol/server'),
+	);
 	return (parts) => {
 		const handler = new McpHandler(parts, { sdk, tools, instructions });
 		return handler.serve.bind(handler);

@@ -78,7 +78,7 @@ suite('the storefront', { skip: noBrowser }, () => {
 		assert.equal(await described('Name'), 'Name must not be blank.');
 		assert.equal(await described('Email'), 'Email must be an address such as ada@example.com.');
 		assert.equal(await described('Password'), 'Password must have at least 8 characters.');
-		assert.equal(await page.getByLabel('Name').evaluate((field) => field.matches(':focus')), true);
+		assert.equal(await page.getByLabel('Name').and(page.locator(':focus')).count(), 1);
 
 		const known = await registered(shop.url);
 		await visit.signUp(known);

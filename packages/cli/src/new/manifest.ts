@@ -17,8 +17,8 @@ export const PLATFORM: readonly string[] = [
 	'@flotilla/simulator',
 ];
 
-/** The packages of the platform that production does not install. The last two come as tarballs beside the others. */
-const FOR_DEVELOPMENT = ['cli', 'simulator', 'pglite', 'checkers', 'console'].map(
+/** The packages of the platform that production does not install. The last three come as tarballs beside the others. */
+const FOR_DEVELOPMENT = ['cli', 'simulator', 'pglite', 'checkers', 'console', 'mesh'].map(
 	(name) => `@flotilla/${name}`,
 );
 

@@ -5,6 +5,7 @@ import { WatchedFiles } from '../config/watched-files.ts';
 import { printRows } from '../terminal/print-rows.ts';
 import { addressIn } from './address.ts';
 import { type ClusterFlags, clusterOf } from './cluster-flags.ts';
+import { loadMesh } from './load-mesh.ts';
 import { findPolicy, loadPolicy, type PolicyFlags } from './load-policy.ts';
 
 interface Options extends PolicyFlags {
@@ -28,7 +29,7 @@ export async function serve(named: string | undefined, options: ServeOptions): P
 	const kubernetes = clusterOf(options);
 	const { policy, contracts, source } = await findPolicy(named, options);
 	// With a static import, a build would put the mesh into the chunk that every process loads.
-	const { serveMesh } = await import('@flotilla/mesh');
+	const { serveMesh } = await loadMesh();
 	await main(async ({ id: processId }) => {
 		const opened = new AsyncDisposableStack();
 		const certificateMs = Number(options.certificateSeconds) * 1_000;
@@ -79,7 +80,7 @@ export async function exportTo(
 	options: Options & { readonly namespace?: string },
 ): Promise<void> {
 	const { policy, name, contracts } = await findPolicy(file, options);
-	const { exportMesh } = await import('@flotilla/mesh');
+	const { exportMesh } = await loadMesh();
 	const { resources, notes } = exportMesh(policy, {
 		to,
 		contracts,

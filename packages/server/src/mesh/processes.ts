@@ -8,6 +8,7 @@ import { linesOf } from '../lines.ts';
 import { printRows } from '../terminal/print-rows.ts';
 import { UsageError } from '../usage-error.ts';
 import { addressIn } from './address.ts';
+import { loadMesh } from './load-mesh.ts';
 
 interface Options {
 	readonly mesh: string;
@@ -39,7 +40,7 @@ export async function join(service: string, options: JoinOptions): Promise<void>
 		return console.log(line);
 	}
 	const listen = options.listen === undefined ? undefined : addressIn('--listen', options.listen);
-	const { meshAgent } = await import('@flotilla/mesh');
+	const { meshAgent } = await loadMesh();
 	await main(async ({ id: processId }) => {
 		await using opened = new AsyncDisposableStack();
 		const { environment } = opened.use(await meshAgent(service, { ...joining, listen }));
@@ -87,7 +88,7 @@ export async function proxy(service: string, options: ProxyOptions): Promise<voi
 	const to = options.to === undefined ? undefined : addressIn('--to', options.to);
 	const listen = addressIn('--listen', options.listen);
 	const localPort = addressIn('--port', `127.0.0.1:${options.port}`).port;
-	const { meshProxy } = await import('@flotilla/mesh');
+	const { meshProxy } = await loadMesh();
 	await main(async ({ id: processId }) => {
 		const running = await meshProxy(service, {
 			...joiningOf(service, options),

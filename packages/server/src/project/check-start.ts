@@ -9,6 +9,7 @@ import { checkOptions, checkServices } from 'flotilla/internal/run';
 import { type Fleet, staticRegistry } from 'flotilla/run';
 import type { Settings } from '../config/config.ts';
 import { gatewayLimitsOf, runLimitsOf } from '../config/limits.ts';
+import { loadMesh } from '../mesh/load-mesh.ts';
 import { defined } from '../serve/defined.ts';
 import { grpcOf, rulesOf } from '../serve/gateway-rules.ts';
 import { hasPeers } from '../serve/part.ts';
@@ -57,7 +58,7 @@ export async function checkStart(opened: OpenProject, inputs: MissingInputs): Pr
 	// The configuration may make its store from a variable.
 	const lockStore = settings.lockStore || inputs.lacksVariable ? unconnectedLocks : undefined;
 	if (mesh?.policy !== undefined) {
-		const { checkedServices } = await import('@flotilla/mesh');
+		const { checkedServices } = await loadMesh();
 		checkedServices(mesh.policy, contractsIn(app));
 	}
 	const options = {

@@ -5,6 +5,7 @@ import { type Address, type Fleet, type RunOptions, run } from 'flotilla/run';
 import { addressOf } from '../config/address.ts';
 import type { Settings } from '../config/config.ts';
 import { gatewayLimitsOf, runLimitsOf } from '../config/limits.ts';
+import { loadMesh } from '../mesh/load-mesh.ts';
 import { lockPath, readLock, requireLocked } from '../project/lock-file.ts';
 import { CurrentVerifier } from './current-verifier.ts';
 import { directoriesOf } from './data-directory.ts';
@@ -119,7 +120,7 @@ async function runServices({ app, settings }: Launch, given: RunOptions): Promis
 		},
 	};
 	if (mesh?.url === undefined) return run(app, options);
-	const { runInMesh } = await import('@flotilla/mesh');
+	const { runInMesh } = await loadMesh();
 	const lock = readLock(lockPath(settings.projectDir));
 	return runInMesh(app, { ...options, mesh: { ...mesh, url: mesh.url, lock } });
 }

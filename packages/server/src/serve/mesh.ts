@@ -4,6 +4,7 @@ import { type App, FlotillaError } from 'flotilla';
 import { nodeHost } from 'flotilla/engine';
 import { makeDataDirectory } from 'flotilla/internal';
 import type { Settings } from '../config/config.ts';
+import { loadMesh } from '../mesh/load-mesh.ts';
 import { contractsIn } from '../project/app-module.ts';
 import { warn } from '../terminal/warn.ts';
 import { appDirOf } from './data-directory.ts';
@@ -22,7 +23,7 @@ export async function openSponsor(
 ): Promise<(MeshSponsor & AsyncDisposable) | undefined> {
 	const { url, policy, token, authorities } = settings.mesh ?? {};
 	if (url === undefined && policy === undefined) return undefined;
-	const { joinAsSponsor, serveMesh } = await import('@flotilla/mesh');
+	const { joinAsSponsor, serveMesh } = await loadMesh();
 	const appDir = appDirOf(app, settings);
 	await makeDataDirectory(nodeHost().disk, appDir);
 	const dataDir = join(appDir, 'mesh-sponsor');

@@ -4,6 +4,7 @@ import { Worker } from 'node:worker_threads';
 import { FlotillaError } from 'flotilla';
 import type { Config } from '../config/config.ts';
 import { type ConfigSources, configFileOf } from '../config/read-config.ts';
+import { loadMesh } from '../mesh/load-mesh.ts';
 import { checkSqlite, groupOf } from '../project/process-groups.ts';
 import { appDirOf } from './data-directory.ts';
 import { defined } from './defined.ts';
@@ -87,8 +88,7 @@ export async function startWorkers(launch: Launch, first: Server): Promise<Serve
 async function requestOf(launch: Launch, first: Server, offset: number): Promise<WorkerRequest> {
 	const { app, config, settings, sources } = launch;
 	const { telemetry = 'local', mesh: { url } = {} } = settings;
-	const sponsor =
-		url === undefined ? undefined : (await import('@flotilla/mesh')).sponsorAt(url, first.dataDir);
+	const sponsor = url === undefined ? undefined : (await loadMesh()).sponsorAt(url, first.dataDir);
 	const joining = await joinVariables(sponsor, certifiedNames(app, settings.serve));
 	const ports = shiftedPorts(settings, offset);
 	const flags = defined({

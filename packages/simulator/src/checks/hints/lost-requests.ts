@@ -1,3 +1,4 @@
+import { linesOf } from '../../recording/call-site.ts';
 import type { Recording } from '../../recording/recording.ts';
 import {
 	type Action,
@@ -25,8 +26,17 @@ export function lostRequests({ runs }: Recording): Suspicion[] {
 			.flatMap(({ actions }) => (actions.some(isFailedRequest) ? [] : actions))
 			.filter(({ kind, target }) => kind === 'fetch' && isWritingRequest(target));
 		const usual = new Set(['', ...successes.map(aftermathOf)]);
-		return failed.filter((request) => usual.has(aftermathOf(request))).map(suspicionOf);
+		return failed
+			.filter((request) => usual.has(aftermathOf(request)) && !isOfPackage(request.run))
+			.map(suspicionOf);
 	});
+}
+
+/** The app can neither change nor dismiss the handler of an installed service, such as that of webhooks. */
+function isOfPackage({ transactions, actions }: HandlerRun): boolean {
+	// The stack of a library's request may lack the app, but that of a transaction does not.
+	const sites = [...transactions, ...actions].map(({ site }) => site);
+	return transactions.length > 0 && sites.every((site) => linesOf(site).length === 0);
 }
 
 /** Nobody reads the result of a compensation itself. A command that it calls may report a failure in its result. */

@@ -72,6 +72,7 @@ test('every workspace that is not private is packed', () => {
 		'@flotilla/redis',
 		'@flotilla/server',
 		'@flotilla/simulator',
+		'@flotilla/webhooks',
 		'@flotilla/zookeeper',
 		'create-flotilla',
 		'flotilla',

@@ -11,8 +11,8 @@ export interface PlatformPackages {
 	/** By name: a version in the registry, or a `file:` path relative to the project. */
 	readonly wanted: Readonly<Record<string, string>>;
 	/**
-	 * Absolute paths of tarballs to copy into the project's `vendor` directory. They include the one for
-	 * PostgreSQL, because the project may need it later and no registry has it.
+	 * Absolute paths of tarballs to copy into the project's `vendor` directory. They include those that
+	 * the project may need later, because no registry has them.
 	 */
 	readonly tarballs: readonly string[];
 }
@@ -88,9 +88,9 @@ function packedIn(root: string, packer: string, chosen: readonly string[]): Plat
 	const fileOf = (name: string): string => index[name]?.file ?? '';
 	return {
 		wanted: Object.fromEntries(names.map((name) => [name, `file:vendor/${fileOf(name)}`])),
-		tarballs: [...withNeeds([...chosen, POSTGRES], index)].map((name) =>
-			join(directory, fileOf(name)),
-		),
+		tarballs: Object.keys(index)
+			.filter((name) => name !== 'create-flotilla')
+			.map((name) => join(directory, fileOf(name))),
 	};
 }
 

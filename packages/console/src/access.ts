@@ -58,7 +58,7 @@ function lettingOperatorsView(verify: Verifier): Verifier {
 		principal?.scopes.includes('operator') ? { ...principal, scopes: ROLES } : principal;
 	const others: Pick<Verifier, keyof Verifier> = {
 		...verify,
-		...(apiKey && { apiKey: async (digest) => widen(await apiKey(digest)) }),
+		...(apiKey && { apiKey: async (digest, request) => widen(await apiKey(digest, request)) }),
 		...(guest && { guest: (request) => widen(guest(request)) }),
 		...(certificate && {
 			certificate: {
@@ -70,5 +70,8 @@ function lettingOperatorsView(verify: Verifier): Verifier {
 			},
 		}),
 	};
-	return Object.assign(async (token: string) => widen(await verify(token)), others);
+	return Object.assign(
+		async (...given: Parameters<Verifier>) => widen(await verify(...given)),
+		others,
+	);
 }

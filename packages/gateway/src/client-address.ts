@@ -52,7 +52,7 @@ export class ClientAddresses {
 	clientOf(request: RequestHead): ForwardedFrom {
 		const { socket, headers } = request;
 		const isBehind = this.#isProxy(plain(socket.remoteAddress ?? ''));
-		const { 'x-forwarded-proto': protocol, 'x-forwarded-host': host } = isBehind ? headers : {};
+		const protocol = isBehind ? headers['x-forwarded-proto'] : undefined;
 		const isEncrypted = (socket as TLSSocket).encrypted === true;
 		return {
 			address: this.#addressOf(request),
@@ -61,8 +61,16 @@ export class ClientAddresses {
 				: isEncrypted
 					? 'https'
 					: 'http',
-			host: typeof host === 'string' ? host : (headers.host ?? ''),
+			host: this.hostOf(request),
 		};
+	}
+
+	/** The host that the client has called. */
+	hostOf({ socket, headers }: RequestHead): string {
+		const host = headers['x-forwarded-host'];
+		const isForwarded =
+			typeof host === 'string' && this.#isProxy(plain(socket.remoteAddress ?? ''));
+		return isForwarded ? host : (headers.host ?? '');
 	}
 
 	#addressOf({ socket, headers }: RequestHead): string {

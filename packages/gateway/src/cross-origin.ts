@@ -44,8 +44,8 @@ export function headersOfContracts(
 		.flatMap(({ http }) => http ?? []);
 	return {
 		taken: [
-			...tokens.headerNames,
 			...ofProtocols,
+			...tokens.callerHeaderNames,
 			...contracts.flatMap((contract) =>
 				[...contract.operations.values()].map((one) => keyHeaderOf(contract, one)),
 			),

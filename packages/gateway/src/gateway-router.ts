@@ -2,6 +2,7 @@ import { malformed } from '@flotilla/http';
 import { FlotillaError } from 'flotilla';
 import { isAdmissionRejection } from 'flotilla/internal';
 import type { Verifier } from './credentials/verifier.ts';
+import { rejectPathsBelow, splitOrganization } from './credentials/verifier-request.ts';
 import { addGatewayRoutes, type GatewayRoute } from './gateway-routes.ts';
 import type { GrpcHandler } from './grpc/grpc-handler.ts';
 import type { HandlerParts, HandlerRules, LastingParts } from './handler-parts.ts';
@@ -10,6 +11,7 @@ import { type ApiTitles, addOwnRoutes, graphqlPath, mcpPath, ownPaths } from './
 import type { LoadedPages } from './pages/page-directory.ts';
 import { PageRoutes, servePage } from './pages/page-routes.ts';
 import type { Rates } from './rates/rates.ts';
+import { throwInvalidOptions } from './rejections.ts';
 import type { RequestContext } from './request-context.ts';
 import { respondWithProblem } from './responses/problem-response.ts';
 import { ShedRequests } from './responses/shed-requests.ts';
@@ -37,6 +39,7 @@ export class GatewayRouter {
 	readonly #table: RouteTable<Serve>;
 	readonly #endpoints: readonly Endpoint[];
 	readonly #pages: PageRoutes;
+	readonly #pathPrefix: string | undefined;
 	readonly #meant = new MeantRoutes();
 	readonly #shed = new ShedRequests();
 
@@ -45,6 +48,14 @@ export class GatewayRouter {
 		this.options = options;
 		const { fleet, limits } = options;
 		this.#endpoints = endpointsOf(fleet.contracts);
+		this.#pathPrefix = options.verify?.organizations?.pathPrefix;
+		// A second path to each route would pass the middleware with which the host guards the first.
+		if (options.isMounted && this.#pathPrefix !== undefined)
+			throwInvalidOptions('a mounted gateway cannot have the pathPrefix of organizations()');
+		rejectPathsBelow(this.#pathPrefix, [
+			...this.#endpoints.map(({ path }) => path),
+			...options.routes.map((route) => (route.type === 'proxy' ? route.address : route.path)),
+		]);
 		const allowedOf = (endpoints: readonly Endpoint[]): AllowedMethods => {
 			const allowed = new AllowedMethods(endpoints, ownPaths);
 			if (options.graphql !== undefined) allowed.addPaths([graphqlPath], 'GET', 'POST');
@@ -97,6 +108,8 @@ export class GatewayRouter {
 
 	/** Responds to a request. Never rejects. */
 	async serve(context: RequestContext): Promise<void> {
+		const named = splitOrganization(context.request.url ?? '', this.#pathPrefix);
+		if (named !== undefined) [context.organizationInPath, context.request.url] = named;
 		const { method = '', url = '' } = context.request;
 		try {
 			// Otherwise a request could pass the middleware with which the host guards a path.

@@ -2,6 +2,7 @@
 
 // Authentication.
 export { type ApiKeysOptions, apiKeys } from './credentials/api-keys.ts';
+export type { ClaimRules, ClaimValue } from './credentials/claims.ts';
 export {
 	type ClientCertificatesOptions,
 	clientCertificates,
@@ -9,6 +10,7 @@ export {
 export type { Grants } from './credentials/grants.ts';
 export { type JwtAlgorithm, type JwtOptions, jwt } from './credentials/jwt.ts';
 export { loopback } from './credentials/loopback.ts';
+export { type OrganizationsOptions, organizations } from './credentials/organizations.ts';
 export {
 	bearerToken,
 	credentials,
@@ -16,6 +18,7 @@ export {
 	type Verified,
 	type Verifier,
 } from './credentials/verifier.ts';
+export type { OrganizationNames, VerifierRequest } from './credentials/verifier-request.ts';
 // Browsers.
 export type { CorsOptions } from './cross-origin.ts';
 // Routes.

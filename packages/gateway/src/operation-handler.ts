@@ -50,7 +50,7 @@ export class OperationHandler {
 		this.#output = BoundOutput.of(route);
 		// An app may allow caches to keep a response, which must not reach another caller.
 		const ofCaller = this.#output?.sets('cache-control')
-			? [...parts.tokens.headerNames, 'x-api-key', 'cookie']
+			? [...parts.tokens.callerHeaderNames, 'x-api-key', 'cookie']
 			: [];
 		this.#vary = [
 			...ofCaller,

@@ -75,6 +75,8 @@ export class RequestContext<
 	/** The template of the path; `''` when no route matches. */
 	route = '';
 	operation: Operation | undefined = undefined;
+	/** The segment that has named an organization, and that the URL of the request no longer has. */
+	organizationInPath: string | undefined = undefined;
 	/** Its route, if that is a custom or proxy route instead of an operation. */
 	reachable: Reachable | undefined = undefined;
 	/** The attempt to sign in that the request makes. */
@@ -102,6 +104,7 @@ export class RequestContext<
 	#isShed = false;
 	readonly #startMs: number;
 	readonly #address: string;
+	readonly #addresses: ClientAddresses;
 	readonly #crossOrigin: CrossOrigin | undefined;
 
 	constructor(
@@ -115,6 +118,7 @@ export class RequestContext<
 		this.errors = errors;
 		this.unsent = new UnsentBytes(budgets.responseBytes, this);
 		this.#address = addresses.of(request);
+		this.#addresses = addresses;
 		this.#crossOrigin = crossOrigin;
 		this.#startMs = host.clock.monotonicMs();
 		const { traceparent: given, tracestate: state } = request.headers;
@@ -186,6 +190,11 @@ export class RequestContext<
 		const { method, headers, socket, url = '' } = this.request;
 		return new Credentials({
 			tokens: this.tokens,
+			method,
+			url,
+			host: this.#addresses.hostOf(this.request),
+			organizationInPath: this.organizationInPath,
+			isPublic: (this.operation ?? this.reachable)?.auth === 'public',
 			mayBeLink: method === 'GET' || method === 'HEAD',
 			isCommand: this.operation?.kind === 'command',
 			// In GraphQL the keys are not known yet.

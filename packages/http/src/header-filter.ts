@@ -21,7 +21,7 @@ const CLAIMS = new RegExp(
 		'x-amzn-mtls-.*|x-arr-(?:clientcert|ssl)',
 		// The user and the tenant.
 		'remote-(?:user|addr|name|email|groups)|x-(?:remote|webauth|auth-request|authenticated|consumer)-.*',
-		'x-(?:auth-)?(?:user|tenant)(?:-?(?:id|name|email|roles?|groups|scopes))?|flotilla-peer',
+		'x-(?:auth-)?(?:user|tenant)(?:-?(?:id|name|email|roles?|groups|scopes))?|flotilla-(?:peer|organization)',
 		'x-ms-client-principal.*|x-goog-(?:authenticated-user|iap)-.*|x-amzn-oidc-.*|cf-access-authenticated-.*',
 		// Another method or path than the one that the proxy has checked.
 		'x-original-.*|x-rewrite-url|x-envoy-.*|x-middleware-.*|x-http-method|x-(?:http-)?method-override',

@@ -145,8 +145,9 @@ function connectJson(transport: Transport): ProtocolClient {
 	};
 }
 
-async function grpc(url: string): Promise<ProtocolClient> {
-	const client = await ReflectingClient.open(url, ['probe.v1.Probe', 'jobs.v1.Jobs']);
+/** @param services Their full names. */
+export async function grpc(url: string, services: readonly string[]): Promise<ProtocolClient> {
+	const client = await ReflectingClient.open(url, services);
 	return {
 		call: (operation, input, { headers, ...options }) =>
 			client.call(methodOf(operation), input, headers, options).then(
@@ -202,7 +203,7 @@ export const protocols: Readonly<
 	'REST on HTTP/1.1': (url, pool) => rest(http1(url, pool)),
 	'REST on HTTP/2': (url) => rest(http2(url)),
 	GraphQL: (url, pool) => graphql(http1(url, pool)),
-	gRPC: grpc,
 	MCP: mcp,
+	gRPC: (url) => grpc(url, ['probe.v1.Probe', 'jobs.v1.Jobs']),
 	Connect: (url, pool) => connectJson(http1(url, pool)),
 };

@@ -31,6 +31,11 @@ export interface HttpClientOptions {
 	 * If it throws, the call rejects with that error.
 	 */
 	readonly token?: () => Token | Promise<Token>;
+	/**
+	 * The organization for which all calls of this client are made. The gateway responds with 403 unless the caller belongs to it.
+	 * Make one client for each.
+	 */
+	readonly organization?: string;
 	/** Replaces the global `fetch`, to add headers or for tests. */
 	readonly fetch?: (url: string, init: RequestInit) => Promise<Response>;
 	/** The number of attempts for a call, 1 to 10. Default: 3. */
@@ -52,6 +57,7 @@ export class Gateway implements Invoker<HttpCallOptions> {
 	readonly #web: Web;
 	readonly #baseUrl: string;
 	readonly #token: HttpClientOptions['token'];
+	readonly #organization: string | undefined;
 	readonly #fetch: NonNullable<HttpClientOptions['fetch']>;
 	readonly #attemptsMax: number;
 
@@ -69,6 +75,7 @@ export class Gateway implements Invoker<HttpCallOptions> {
 		this.#web = web;
 		this.#baseUrl = baseUrl.replace(/\/+$/, '');
 		this.#token = token;
+		this.#organization = options.organization;
 		this.#fetch = fetch;
 		this.#attemptsMax = attemptsMax;
 	}
@@ -179,6 +186,8 @@ export class Gateway implements Invoker<HttpCallOptions> {
 			...(consistency !== undefined && { 'flotilla-consistency': consistency }),
 			...(awaitOutcomeMs !== undefined && { prefer: `wait=${Math.ceil(awaitOutcomeMs / 1_000)}` }),
 		});
+		if (this.#organization !== undefined)
+			headers.set('flotilla-organization', encodeURIComponent(this.#organization));
 		for (const [name, value] of ofFields) headers.set(name, value);
 		const [source] = tokenSourcesOf(shape);
 		if (typeof token === 'string') headers.set(...tokenHeader(source, token));

@@ -1,3 +1,5 @@
+import { hash } from 'node:crypto';
+import { fixedLimits } from '../limits.ts';
 import { type Grants, restrictionOf, unstatedBy } from './grants.ts';
 import type { Verified, Verifier } from './verifier.ts';
 
@@ -9,18 +11,38 @@ export interface ApiKeysOptions extends Grants {
 	 * and once a minute for each open stream.
 	 */
 	readonly find: (digest: string) => Promise<Verified | undefined>;
+	/**
+	 * Also takes bearer tokens that begin with this text as keys, such as `sk_`. With `''`, `find` is asked for every token that
+	 * no earlier verifier has accepted. Default: no token is a key.
+	 */
+	readonly bearerPrefix?: string;
 }
 
 /**
- * Creates a verifier for API keys, which clients send as `X-API-Key`.
+ * Creates a verifier for API keys, which clients send as `X-API-Key`, or with `bearerPrefix` as bearer tokens.
  *
  * @example
  * apiKeys({ find: (digest) => fleet.client(Keys).find({ digest }) })
  */
-export function apiKeys({ find, ...grants }: ApiKeysOptions): Verifier {
+export function apiKeys({ find, bearerPrefix, ...grants }: ApiKeysOptions): Verifier {
 	const restrict = restrictionOf('apiKeys()', grants);
-	return Object.assign(async () => undefined, {
-		apiKey: async (digest: string) => restrict(await find(digest)),
-		unstated: unstatedBy('apiKeys()', grants),
-	});
+	const apiKey = async (digest: string) => restrict(await find(digest));
+	const verify = async (token: string): Promise<Verified | undefined> => {
+		if (bearerPrefix === undefined || !token.startsWith(bearerPrefix)) return undefined;
+		const apiKeyDigest = digestOfKey(token);
+		if (apiKeyDigest === undefined) return undefined;
+		const verified = await apiKey(apiKeyDigest);
+		return verified && !hasExpired(verified) ? { ...verified, apiKeyDigest } : undefined;
+	};
+	return Object.assign(verify, { apiKey, unstated: unstatedBy('apiKeys()', grants) });
+}
+
+/** Returns the digest of an API key; `undefined` if it is malformed. */
+export function digestOfKey(key: string): string | undefined {
+	const isKey = /^[\x21-\x7e]+$/.test(key) && key.length <= fixedLimits.apiKeyLength;
+	return isKey ? hash('sha256', key) : undefined;
+}
+
+export function hasExpired({ expiresAtMs = Infinity }: Verified): boolean {
+	return expiresAtMs <= Date.now();
 }

@@ -1,22 +1,24 @@
-import { createHash } from 'node:crypto';
 import type { IncomingHttpHeaders } from 'node:http';
 import type { Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
 import { FlotillaError, isFlotillaError, type Principal } from 'flotilla';
 import { identityOf, isTenant, tenantLengthMax } from 'flotilla/internal';
 import { type CrossOrigin, isFromOwnPage, rejectForged } from '../cross-origin.ts';
-import { fixedLimits } from '../limits.ts';
 import { unauthenticated } from '../rejections.ts';
+import { digestOfKey, hasExpired } from './api-keys.ts';
 import type { TokenSources } from './token-sources.ts';
 import type { Verified, Verifier } from './verifier.ts';
+import { NamingRequest, type RequestParts } from './verifier-request.ts';
 
 /** The credentials of a request, as its protocol transports them. */
-interface Given {
+interface Given extends RequestParts {
 	/** Where `headers` may have a token. */
 	readonly tokens?: TokenSources;
 	/** Whether its method is that of a link, with which browsers name no origin. */
 	readonly mayBeLink?: boolean;
 	readonly isCommand?: boolean;
+	/** Whether it is known to need no credentials. */
+	readonly isPublic?: boolean;
 	/** Whether it is known to have no idempotency key, and so repeats no command. */
 	readonly hasNoKey?: boolean;
 	/** The `X-API-Key` header. */
@@ -58,7 +60,8 @@ export class Credentials {
 	 * repeat a command that it sent when they were valid, and as a guest it would take effect again. The exception is a
 	 * cookie on a request without an idempotency key.
 	 *
-	 * @throws {FlotillaError} `FLOTILLA_UNAUTHENTICATED`, `FLOTILLA_ORIGIN_NOT_ALLOWED`; `FLOTILLA_UNAVAILABLE`: the verifier failed.
+	 * @throws {FlotillaError} `FLOTILLA_UNAUTHENTICATED`, `FLOTILLA_ORIGIN_NOT_ALLOWED`; `FLOTILLA_UNAVAILABLE`: the verifier failed;
+	 *   `FLOTILLA_FORBIDDEN`, `FLOTILLA_REQUEST_MALFORMED`: it names an organization that is not the sender's, or an invalid one.
 	 */
 	sender(verify: Verifier | undefined): Promise<Sender | undefined> {
 		this.#sender ??= this.#verified(verify);
@@ -72,13 +75,32 @@ export class Credentials {
 			if (principal === undefined || identityOf(principal) !== identityOf(before)) return true;
 			return before.scopes.some((scope) => !principal.scopes.includes(scope));
 		} catch (error) {
-			return isFlotillaError(error, 'FLOTILLA_UNAUTHENTICATED');
+			return (
+				isFlotillaError(error, 'FLOTILLA_UNAUTHENTICATED') ||
+				isFlotillaError(error, 'FLOTILLA_FORBIDDEN')
+			);
 		}
 	}
 
 	async #verified(verify: Verifier | undefined): Promise<Sender | undefined> {
 		// A gateway without a verifier knows no principals, whatever a proxy adds to the request.
 		if (verify === undefined) return undefined;
+		const request = new NamingRequest(this.#given, verify.organizations);
+		const sender = await this.#authenticated(verify, request);
+		if (sender === undefined || request.organization === undefined) return sender;
+		const tenant = await request.namedTenant().catch(unavailable);
+		if (tenant !== undefined && tenant === sender.principal.tenant) return sender;
+		// On the subdomain of an organization, a stranger must still be able to sign out, or to accept an invitation.
+		if (this.#given.isPublic && this.#given.hasNoKey) return undefined;
+		// An unknown organization gets the same response, so that nobody can list the customers.
+		const message = 'The caller does not belong to the organization that the request names.';
+		throw new FlotillaError('FLOTILLA_FORBIDDEN', message);
+	}
+
+	#authenticated(
+		verify: Verifier,
+		request: NamingRequest,
+	): Sender | undefined | Promise<Sender | undefined> {
 		const { tokens, apiKey, hasKeyInUrl, socket, headers = {} } = this.#given;
 		const token = tokens?.inHeaders(headers);
 		const hasToken = token !== undefined;
@@ -99,53 +121,64 @@ export class Credentials {
 				rejectForged({ headers }, 'the gateway with a certificate', this.#given.crossOrigin);
 			return senderOf(principal, {});
 		}
-		if (hasToken) return senderOfToken(token, verify);
-		if (hasKey) return senderOfKey(apiKey, verify);
+		if (hasToken) return senderOfToken(token, { verify, request });
+		if (hasKey) return senderOfKey(apiKey, { verify, request });
 		// Browsers send cookies unasked, so every other credential comes first.
 		const cookie = tokens?.inCookies(headers);
-		if (cookie !== undefined) return this.#senderOfCookie(cookie, verify);
-		const principal = verify.guest?.({ address: socket?.remoteAddress ?? '', headers });
+		if (cookie !== undefined) return this.#senderOfCookie(cookie, { verify, request });
+		const principal = verify.guest?.(request);
 		return principal && senderOf(principal, {});
 	}
 
 	/** A browser keeps sending a cookie that is no longer valid. Its user must still be able to sign in, as a guest. */
-	async #senderOfCookie(token: string, verify: Verifier): Promise<Sender | undefined> {
+	async #senderOfCookie(
+		token: string,
+		{ verify, request }: Verification,
+	): Promise<Sender | undefined> {
 		const { headers = {}, crossOrigin, mayBeLink, isCommand, hasNoKey } = this.#given;
 		const trusted = crossOrigin?.allowsCredentials ? crossOrigin : undefined;
 		// No link has an idempotency key. That in a mail must still reach a public command.
 		if (!mayBeLink || (isCommand && !hasNoKey))
 			rejectForged({ headers }, 'the gateway with a cookie', trusted);
 		else if (isCommand && !isFromOwnPage({ headers }, trusted)) return undefined;
-		if (!hasNoKey) return senderOfToken(token, verify, 'session cookie');
-		const verified = token === '' ? undefined : await verify(token).catch(unavailable);
+		if (!hasNoKey) return senderOfToken(token, { verify, request }, 'session cookie');
+		const verified = token === '' ? undefined : await verify(token, request).catch(unavailable);
 		return verified && senderOf(verified, {});
 	}
 }
 
+interface Verification {
+	readonly verify: Verifier;
+	readonly request: NamingRequest;
+}
+
 async function senderOfToken(
 	token: string,
-	verify: Verifier,
+	{ verify, request }: Verification,
 	name = 'bearer token',
 ): Promise<Sender> {
 	if (token === '') unauthenticated(`The request has no well-formed ${name}.`);
-	const valid = await verify(token).catch(unavailable);
-	const verified = valid ?? (await verify.expired?.(token).catch(unavailable));
+	const valid = await verify(token, request).catch(unavailable);
+	const verified = valid ?? (await verify.expired?.(token, request).catch(unavailable));
 	if (verified === undefined) unauthenticated(`The ${name} is invalid or has expired.`);
 	return senderOf(verified, { hasExpired: valid === undefined });
 }
 
-async function senderOfKey(key: string, verify: Verifier): Promise<Sender> {
-	const apiKey = createHash('sha256').update(key).digest('hex');
-	const isKey = /^[\x21-\x7e]+$/.test(key) && key.length <= fixedLimits.apiKeyLength;
-	const verified = isKey ? await verify.apiKey?.(apiKey).catch(unavailable) : undefined;
+async function senderOfKey(key: string, { verify, request }: Verification): Promise<Sender> {
+	const apiKey = digestOfKey(key);
+	if (apiKey === undefined) unauthenticated('The API key is invalid.');
+	const verified = await verify.apiKey?.(apiKey, request).catch(unavailable);
 	if (verified === undefined) unauthenticated('The API key is invalid.');
-	if (Number(verified.expiresAtMs) <= Date.now()) unauthenticated('The API key has expired.');
+	if (hasExpired(verified)) unauthenticated('The API key has expired.');
 	return senderOf(verified, { apiKey });
 }
 
 function senderOf(
-	{ expiresAtMs = Infinity, ...principal }: Verified,
-	{ hasExpired = false, apiKey }: { readonly hasExpired?: boolean; readonly apiKey?: string },
+	{ expiresAtMs = Infinity, apiKeyDigest, ...principal }: Verified,
+	{
+		hasExpired = false,
+		apiKey = apiKeyDigest,
+	}: { readonly hasExpired?: boolean; readonly apiKey?: string | undefined },
 ): Sender {
 	if (principal.tenant !== undefined && !isTenant(principal.tenant)) {
 		unauthenticated(

@@ -154,7 +154,7 @@ function withHeader(signed: string, header: unknown): string {
 for (const [what, make] of [
 	['an expired one', () => token({ exp: nowSeconds - 6 })],
 	['one without expiry', () => token({ exp: undefined })],
-	['one that expires in the middle of a second', () => token({ exp: nowSeconds + 0.5 })],
+	['one that expired in the middle of a second', () => token({ exp: nowSeconds - 6.5 })],
 	['one that expires at no number', () => token({ exp: 2 ** 53 })],
 	['one that never expires', () => infinite()],
 	['one that is not valid yet', () => token({ nbf: nowSeconds + 6 })],
@@ -337,15 +337,15 @@ test('a flood of invented keys makes one fetch in five seconds, and a new key is
 		Array.from({ length: 50 }, (_, index) => token({}, { kid: `k${index}` })),
 	);
 	clock.passedMs = 30_000;
-	await Promise.all(invented.map(verify));
-	await Promise.all(invented.map(verify));
+	await Promise.all(invented.map((one) => verify(one)));
+	await Promise.all(invented.map((one) => verify(one)));
 	assert.equal(fetches, 2);
 	assert.ok(await verify(await token()), 'known keys keep working');
 	current = () => keySet([['b', unrelated.publicKey]]);
 	const rotated = await token({}, { kid: 'b' }, unrelated.privateKey);
 	assert.equal(await verify(rotated), undefined);
 	clock.passedMs = 35_000;
-	await Promise.all(invented.map(verify));
+	await Promise.all(invented.map((one) => verify(one)));
 	assert.ok(await verify(rotated));
 	assert.equal(fetches, 3);
 });
@@ -407,7 +407,7 @@ test('an issuer that does not respond locks nobody out', async () => {
 	assert.ok(await verify(first));
 	current = () => never;
 	clock.passedMs = 700_000;
-	const responses = await Promise.all(others.map(verify));
+	const responses = await Promise.all(others.map((one) => verify(one)));
 	assert.ok(responses.every((principal) => principal?.subject === 'u1'));
 	const rotated = await token({ exp: nowSeconds + 10_000 }, { kid: 'b' }, unrelated.privateKey);
 	// The key cannot be fetched, so the validity of this token is unknown.

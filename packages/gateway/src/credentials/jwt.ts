@@ -1,17 +1,16 @@
 import type { Principal } from 'flotilla';
 import { isTenant } from 'flotilla/internal';
 import type { JSONWebKeySet, JWTPayload } from 'jose';
+import { type ClaimRules, claimAt, claimsCheck } from './claims.ts';
 import { type Grants, restrictionOf, unstatedBy } from './grants.ts';
 import { checkProviderUrl, providerKeys } from './provider-keys.ts';
 import { type Expiring, VerifiedTokens } from './verified-tokens.ts';
 import type { Verifier } from './verifier.ts';
 
 /** The trusted issuer, and the trusted claims of its tokens. */
-export interface JwtOptions extends Grants {
+export interface JwtOptions<Claims = Readonly<Record<string, unknown>>> extends Grants, ClaimRules {
 	/** The required `iss` of tokens. */
 	readonly issuer: string;
-	/** The required `aud` of tokens, because an issuer may have tokens for other systems, too. That of `sessions` is their issuer by default. */
-	readonly audience: string;
 	/**
 	 * Fetches the issuer's public keys, which are cached for ten minutes. Rejects when that fails; after five
 	 * seconds without a response, it counts as failed. If omitted, `issuer` is the URL of an OpenID Connect provider, whose
@@ -23,11 +22,16 @@ export interface JwtOptions extends Grants {
 	 * without `keys`, because most providers use it.
 	 */
 	readonly algorithms?: readonly JwtAlgorithm[];
-	/** The claim with the scopes: a string of words, or a list of strings. Default: `scope`. */
+	/** The claim with the scopes: a string of words, or a list of strings. Dots lead into objects. Default: `scope`. */
 	readonly scopesClaim?: string;
 	/**
+	 * Returns the scopes of a genuine token, instead of `scopesClaim`. Its result is cached with the token. If it throws, the
+	 * gateway responds with 503.
+	 */
+	readonly scopesOf?: (claims: Claims) => string | readonly string[] | undefined;
+	/**
 	 * The claim with the tenant; `tenant` by default, as in the tokens of `sessions`. A token without the claim has no tenant. A token
-	 * is invalid if the claim is anything but a string of 1 to 255 characters.
+	 * is invalid if the claim is anything but a string of 1 to 255 characters. Dots lead into objects.
 	 */
 	readonly tenantClaim?: string;
 	/** The tolerated difference from the issuer's clock in seconds, 0 to 300. Default: 5. */
@@ -56,7 +60,9 @@ export type JwtAlgorithm =
  * required. Valid tokens are cached for a minute, so a key that its issuer withdraws stays valid for at
  * most eleven minutes. When the issuer does not respond, its keys are used for up to an hour.
  */
-export function jwt(options: JwtOptions): Verifier {
+export function jwt<Claims = Readonly<Record<string, unknown>>>(
+	options: JwtOptions<Claims>,
+): Verifier {
 	const {
 		issuer,
 		audience,
@@ -71,7 +77,8 @@ export function jwt(options: JwtOptions): Verifier {
 	const isProvider = options.keys === undefined;
 	// Also for a variable that is unset or empty: the claim would not be checked.
 	if (typeof issuer !== 'string' || issuer === '') throw new TypeError('jwt() needs an issuer.');
-	if (typeof audience !== 'string' || audience === '') {
+	const audiences = [audience].flat();
+	if (audiences.length === 0 || audiences.some((one) => typeof one !== 'string' || one === '')) {
 		const ofSessions = isProvider
 			? ''
 			: ` For tokens of \`sessions\`, add \`audience: '${issuer}'\`.`;
@@ -79,6 +86,9 @@ export function jwt(options: JwtOptions): Verifier {
 			`${issuer} may have tokens for other systems, too: jwt() needs your audience.${ofSessions}`,
 		);
 	}
+	if (options.scopesOf !== undefined && options.scopesClaim !== undefined)
+		throw new TypeError('jwt() takes either scopesClaim or scopesOf.');
+	const hasClaims = claimsCheck(options);
 	if (isProvider) checkProviderUrl(issuer);
 	const usual = ['EdDSA', 'Ed25519', 'ES256', ...(isProvider ? ['RS256'] : [])];
 	const algorithms: string[] = [...(options.algorithms ?? usual)];
@@ -89,16 +99,20 @@ export function jwt(options: JwtOptions): Verifier {
 	const keys = options.keys ?? (() => providerKeys(issuer));
 	// Only a gateway that verifies tokens loads jose.
 	const checker = import('./token-checker.ts').then(({ tokenChecker }) =>
-		tokenChecker({ issuer, audience, algorithms, toleranceSeconds: tolerance, keys, clock }),
+		tokenChecker({ issuer, algorithms, toleranceSeconds: tolerance, keys, clock }),
 	);
 	const verified = new VerifiedTokens(clock);
 	const holderOf = (payload: JWTPayload): Expiring | undefined => {
 		// Such as 1e309, which is infinite and would never expire.
-		if (!Number.isSafeInteger(payload.exp)) return undefined;
+		if (!Number.isSafeInteger(Math.ceil(payload.exp as number))) return undefined;
+		if (!hasClaims(payload)) return undefined;
 		const principal = principalOf(payload, issuer, tenantClaim);
 		if (principal === undefined) return undefined;
 		const expiresAtMs = ((payload.exp as number) + tolerance) * 1_000;
-		return restrict({ ...principal, scopes: scopesOf(payload[scopesClaim]), expiresAtMs });
+		const scopes = options.scopesOf
+			? options.scopesOf(payload as Claims)
+			: claimAt(payload, scopesClaim);
+		return restrict({ ...principal, scopes: scopesOf(scopes), expiresAtMs });
 	};
 	/** Examines a token, and returns its holder if it is genuine. */
 	const examine = async (token: string): Promise<CheckedToken | undefined> => {
@@ -134,7 +148,7 @@ function principalOf(
 ): Omit<Principal, 'scopes'> | undefined {
 	const { sub } = payload;
 	if (typeof sub !== 'string' || sub.length < 1 || sub.length > 255) return undefined;
-	const tenant = payload[tenantClaim];
+	const tenant = claimAt(payload, tenantClaim);
 	if (tenant === undefined) return { subject: sub, issuer };
 	// Without its tenant, the caller would share an identity with callers of other tenants.
 	return isTenant(tenant) ? { subject: sub, issuer, tenant } : undefined;

@@ -4,7 +4,6 @@ import { KeySet, type KeySetClock } from './key-set.ts';
 
 interface TokenRules {
 	readonly issuer: string;
-	readonly audience: string;
 	readonly algorithms: string[];
 	readonly toleranceSeconds: number;
 	readonly keys: () => Promise<JSONWebKeySet>;
@@ -17,20 +16,19 @@ interface GenuineToken {
 }
 
 /**
- * Returns a function that checks the header, the signature and the standard claims of a JSON Web Token. It resolves with
+ * Returns a function that checks the header, the signature and the issuer and times of a JSON Web Token. It resolves with
  * `undefined` for an invalid token, and rejects with `FLOTILLA_UNAVAILABLE` while the issuer provides no keys.
  */
 export function tokenChecker(
 	rules: TokenRules,
 ): (token: string) => Promise<GenuineToken | undefined> {
-	const { issuer, audience, algorithms, toleranceSeconds, clock } = rules;
+	const { issuer, algorithms, toleranceSeconds, clock } = rules;
 	const keys = new KeySet(rules.keys, clock);
 	return async (token) => {
 		if (!hasPlainHeader(token)) return undefined;
 		try {
 			const { payload } = await jwtVerify(token, keys.find, {
 				issuer,
-				audience,
 				algorithms,
 				clockTolerance: toleranceSeconds,
 				currentDate: new Date(clock.wallMs()),

@@ -20,12 +20,14 @@ const ANY_TOKEN = /^[ -~]+$/;
 export class TokenSources {
 	/** In lower case. */
 	readonly headerNames: readonly string[];
+	/** Those, and the headers that choose the tenant: a response to a caller depends on all of them. */
+	readonly callerHeaderNames: readonly string[];
 	readonly cookieNames: readonly string[];
 	/** The scheme for `WWW-Authenticate`; `undefined` if no token comes with one. */
 	readonly scheme: string | undefined;
 	readonly #headers: readonly HeaderSource[];
 
-	constructor(contracts: readonly Contract[]) {
+	constructor(contracts: readonly Contract[], organizationHeaders: readonly string[] = []) {
 		const sources = tokenSourcesOfAll(contracts);
 		// A source without a scheme takes the whole value, so it comes after those with one.
 		this.#headers = sources
@@ -33,6 +35,7 @@ export class TokenSources {
 			.toSorted((one, other) => (other.scheme?.length ?? 0) - (one.scheme?.length ?? 0))
 			.map(headerSourceOf);
 		this.headerNames = [...new Set(this.#headers.map(({ name }) => name))];
+		this.callerHeaderNames = [...this.headerNames, ...organizationHeaders];
 		this.cookieNames = sources.flatMap(({ cookie }) => cookie ?? []);
 		this.scheme = sources.find(({ scheme }) => scheme !== undefined)?.scheme;
 	}

@@ -4,6 +4,7 @@ import type { Principal } from 'flotilla';
 import { FlotillaError } from 'flotilla';
 import { throwInvalidOptions } from '../rejections.ts';
 import { type Grants, restrictionOf, unstatedBy } from './grants.ts';
+import type { OrganizationNames, VerifierRequest } from './verifier-request.ts';
 
 /** The principal of a token, an API key or a certificate. */
 export interface Verified extends Principal {
@@ -12,29 +13,37 @@ export interface Verified extends Principal {
 	 * they continue as long as the client reads them.
 	 */
 	readonly expiresAtMs?: number;
+	/** The digest of a bearer token that is an API key, by which rates count it. */
+	readonly apiKeyDigest?: string;
 }
+
+type Find = (credential: string, request?: VerifierRequest) => Promise<Verified | undefined>;
 
 /** Verifies the credentials of requests: bearer tokens, and others if it has a member for them. */
 export interface Verifier {
 	/**
 	 * Returns the principal of a bearer token; `undefined` when the token is invalid. Rejects only when it
 	 * cannot verify tokens now: the gateway then responds with 503.
+	 *
+	 * @param request Absent when the console asks. The gateway caches no result.
 	 */
-	(token: string): Promise<Verified | undefined>;
+	(token: string, request?: VerifierRequest): Promise<Verified | undefined>;
 	/**
 	 * Returns the principal of a token that is genuine and has expired; `undefined` for any other. Its holder
 	 * may still get the result of a command that it sent before; without this function, it may not.
 	 */
-	readonly expired?: (token: string) => Promise<Verified | undefined>;
+	readonly expired?: (token: string, request?: VerifierRequest) => Promise<Verified | undefined>;
 	/**
 	 * Returns the principal of an API key by its digest: the SHA-256 as 64 hexadecimal digits. Without this
 	 * function, the header `X-API-Key` means nothing.
 	 */
-	readonly apiKey?: (digest: string) => Promise<Verified | undefined>;
+	readonly apiKey?: (digest: string, request?: VerifierRequest) => Promise<Verified | undefined>;
 	/** Verifies the certificates of clients; made by `clientCertificates`. */
 	readonly certificate?: CertificateVerifier;
 	/** Returns the principal of a request without credentials; `undefined` if it stays a guest. Made by `loopback`. */
 	readonly guest?: (request: GuestRequest) => Verified | undefined;
+	/** Where requests name their organization. Made by `organizations`. */
+	readonly organizations?: OrganizationNames;
 	/** Describes each of its issuers that has not stated its tenants and scopes. Without this member, it has stated neither. */
 	readonly unstated?: readonly string[];
 }
@@ -100,21 +109,43 @@ export function bearerToken(
  * granting({ tenants: ['globex'], scopes: ['user'] }, (token) => partner.verify(token))
  */
 export function granting(grants: Required<Grants>, verify: Verifier): Verifier {
-	const restrict = restrictionOf('granting()', grants);
-	const restricted =
-		(find: (credential: string) => Promise<Verified | undefined>) => async (credential: string) =>
-			restrict(await find(credential));
-	const { expired, apiKey, certificate, guest } = verify;
+	return restricted('granting()', grants, verify);
+}
+
+/** @param issuer Names the verifier in errors. */
+export function restricted(issuer: string, grants: Grants, verify: Verifier): Verifier {
+	const restrict = restrictionOf(issuer, grants);
+	const { certificate, guest } = verify;
 	const clientOf: CertificateVerifier['clientOf'] = (socket) => {
 		const client = certificate?.clientOf(socket);
 		return client && { principal: restrict(client.principal) };
 	};
-	return Object.assign(restricted(verify), {
-		...(expired && { expired: restricted(expired) }),
-		...(apiKey && { apiKey: restricted(apiKey) }),
+	return Object.assign(changingPrincipals(verify, restrict), {
 		...(certificate && { certificate: { ...certificate, clientOf } }),
 		...(guest && { guest: (request: GuestRequest) => restrict(guest(request)) }),
-		unstated: unstatedBy('granting()', grants),
+		unstated: unstatedBy(issuer, grants),
+	});
+}
+
+/** Returns a verifier that changes the principals of tokens and API keys, and has the other members of `verify`. */
+export function changingPrincipals(
+	verify: Verifier,
+	change: (
+		principal: Verified,
+		request?: VerifierRequest,
+	) => Verified | undefined | Promise<Verified>,
+): Verifier {
+	const changing =
+		(find: Find): Find =>
+		async (credential, request) => {
+			const principal = await find(credential, request);
+			return principal && change(principal, request);
+		};
+	const { expired, apiKey } = verify;
+	return Object.assign(changing(verify), {
+		...verify,
+		...(expired && { expired: changing(expired) }),
+		...(apiKey && { apiKey: changing(apiKey) }),
 	});
 }
 
@@ -137,6 +168,9 @@ export function credentials(...verifiers: readonly Verifier[]): Verifier {
 	// With two authorities, one could sign the names of the other.
 	if (another !== undefined)
 		throw new TypeError('Only one authority can sign client certificates.');
+	const [organizations, others] = verifiers.flatMap((verify) => verify.organizations ?? []);
+	if (others !== undefined)
+		throwInvalidOptions('organizations() is used twice. Put credentials() inside of one');
 	const unstated = verifiers.flatMap(
 		(verify) =>
 			verify.unstated ?? 'a verifier of your own lacks granting({ tenants, scopes }, verifier)',
@@ -152,15 +186,16 @@ export function credentials(...verifiers: readonly Verifier[]): Verifier {
 		...(apiKey.length > 0 && { apiKey: firstOf(apiKey) }),
 		...(certificate && { certificate }),
 		...(guest && { guest }),
+		...(organizations && { organizations }),
 	});
 }
 
-function firstOf(verifiers: readonly ((credential: string) => Promise<Verified | undefined>)[]) {
-	return async (credential: string): Promise<Verified | undefined> => {
+function firstOf(verifiers: readonly Find[]): Find {
+	return async (credential, request) => {
 		let failure: { readonly cause: unknown } | undefined;
 		for (const verify of verifiers) {
 			try {
-				const principal = await verify(credential);
+				const principal = await verify(credential, request);
 				if (principal !== undefined) return principal;
 			} catch (cause) {
 				failure ??= { cause };

@@ -5,6 +5,7 @@ import type { Operation } from 'flotilla/internal';
 import { Cancellation, ProcessAdmission, TraceContext } from 'flotilla/internal';
 import { apiKeys } from '../credentials/api-keys.ts';
 import { Credentials } from '../credentials/credentials.ts';
+import { organizations } from '../credentials/organizations.ts';
 import { TokenSources } from '../credentials/token-sources.ts';
 import { resolveGatewayLimits } from '../limits.ts';
 import { LocalRateCounter } from '../rates/rate-counter.ts';
@@ -132,12 +133,19 @@ test('a request that keeps its turn starts one call at once, and queues for the 
 });
 
 const till = { subject: 'till', issuer: 'keys', scopes: ['user'] };
-for (const [change, find, ends] of [
+const keyOf = (
+	find: () => Promise<typeof till | undefined>,
+	scopes: readonly string[] | undefined,
+) => organizations({ scopesIn: () => scopes }, apiKeys({ find }));
+for (const [change, find, ends, role] of [
 	['stays', async () => till, false],
 	['cannot be verified', () => Promise.reject(new Error('unavailable')), false],
 	['is withdrawn', async () => undefined, true],
 	['loses a scope', async () => ({ ...till, scopes: [] }), true],
 	['moves to another tenant', async () => ({ ...till, tenant: 'acme' }), true],
+	['keeps its role in its organization', async () => till, false, { scopes: ['user'] }],
+	['loses its role in its organization', async () => till, true, { scopes: [] }],
+	['leaves its organization', async () => till, true, { scopes: undefined }],
 ] as const) {
 	test(`a stream whose API key ${change} ${ends ? 'ends' : 'continues'}`, async () => {
 		const timers = new Set<() => void>();
@@ -156,15 +164,16 @@ for (const [change, find, ends] of [
 			fleet: { ...gateway.fleet, contracts, host: { ...host, clock } },
 			admission: new ProcessAdmission(gateway.fleet),
 			limits: resolveGatewayLimits(),
-			verify: apiKeys({ find: async () => till }),
+			verify: keyOf(async () => till, ['user']),
 			rates,
 		});
-		const request = guest({ credentials: new Credentials({ apiKey: 'a-key' }) });
+		const headers = { 'flotilla-organization': role && 'acme' };
+		const request = guest({ credentials: new Credentials({ apiKey: 'a-key', headers }) });
 		let hasEnded = false;
 		await own.hold(await own.admit(operation('watch'), request), () => {
 			hasEnded = true;
 		});
-		own.replace({ verify: apiKeys({ find }), rates });
+		own.replace({ verify: keyOf(find, role?.scopes), rates });
 		for (const fire of [...timers]) fire();
 		await new Promise(setImmediate);
 		assert.equal(hasEnded, ends);

@@ -48,7 +48,7 @@ export class ProxyHandler {
 		this.#ownCookies = cookieNames(parts.fleet.contracts);
 		this.#credentialCookies = new Set([...this.#ownCookies, ...parts.tokens.cookieNames]);
 		this.#credentialHeaders = [
-			...new Set(['authorization', 'x-api-key', ...parts.tokens.headerNames]),
+			...new Set(['authorization', 'x-api-key', ...parts.tokens.callerHeaderNames]),
 		];
 	}
 

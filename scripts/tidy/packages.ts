@@ -10,7 +10,7 @@ const ROWS: readonly RegExp[] = [
 	/^packages\/engines\/pglite$/,
 	/^packages\/opentelemetry$/,
 	/^packages\/mesh$/,
-	/^packages\/(?:console|server)$/,
+	/^packages\/(?:better-auth|console|server)$/,
 	/^packages\/simulator$/,
 	/^packages\/cli$/,
 	/^packages\/create$/,

@@ -17,6 +17,7 @@ const OTHERS = {
 	typescript: devDependencies.typescript,
 	'typescript-5': 'npm:typescript@5.9.3',
 	'@types/node': '^26.0.0',
+	...manifestOf('packages/better-auth/').peerDependencies,
 	...manifestOf('packages/orm/').peerDependencies,
 	...manifestOf('packages/react/').devDependencies,
 };

@@ -37,6 +37,7 @@ export class CustomRouteHandler {
 				request,
 				fields,
 				principal,
+				address: admitted.address,
 				client: (contract) => fleet.client(contract, caller),
 				fleet,
 			});

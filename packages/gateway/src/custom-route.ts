@@ -18,6 +18,8 @@ export interface RouteCall {
 	readonly fields: Readonly<Record<string, string>>;
 	/** The authenticated caller; `undefined` for a guest. */
 	readonly principal: Principal | undefined;
+	/** The IP address of the client, also behind trusted proxies. For IPv6 it is its network: `2001:db8:0:1::/64`. */
+	readonly address: string;
 	/** Makes a client that calls in the name of the caller: their scopes must suffice, as at the gateway. */
 	readonly client: <C extends Contract>(contract: C) => Client<C>;
 	/** For calls on behalf of the app, which may call every operation. */

@@ -6,7 +6,6 @@ import type { Fleet } from 'flotilla/run';
 import { ClientAddresses } from './client-address.ts';
 import { TokenSources } from './credentials/token-sources.ts';
 import type { Verifier } from './credentials/verifier.ts';
-import { organizationHeaders } from './credentials/verifier-request.ts';
 import { type CorsOptions, CrossOrigin, headersOfContracts } from './cross-origin.ts';
 import type { RouterRules } from './gateway-router.ts';
 import type { GatewayRoute } from './gateway-routes.ts';
@@ -218,7 +217,7 @@ async function loadRules(
 		const message = 'Another authority of client certificates needs a restart of the gateway.';
 		throw new FlotillaError('FLOTILLA_CONFIGURATION', message);
 	}
-	const tokens = new TokenSources(fleet.contracts, organizationHeaders(auth?.organizations));
+	const tokens = new TokenSources(fleet.contracts, auth);
 	return {
 		verify: auth,
 		tokens,

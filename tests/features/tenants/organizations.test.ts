@@ -15,6 +15,7 @@ import {
 	organizations,
 	proxy,
 	route,
+	type Verified,
 	type Verifier,
 } from '@flotilla/gateway';
 import { app, contract, service, stream } from 'flotilla';
@@ -268,7 +269,7 @@ test('a verifier sees the request, through every wrapper', async () => {
 });
 
 test('an API key has one rate and one expiry in both headers', async () => {
-	const known = new Map([
+	const known = new Map<string, Verified>([
 		[hash('sha256', 'sk_1'), ada],
 		[hash('sha256', 'sk_old'), { ...ada, expiresAtMs: 1 }],
 		[hash('sha256', 'plain'), ada],

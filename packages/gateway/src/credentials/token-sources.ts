@@ -4,6 +4,8 @@ import type { Contract, TokenSource } from 'flotilla';
 import { tokenSourcesOfAll } from 'flotilla/internal';
 import { cookieValue } from '../cookies.ts';
 import { fixedLimits } from '../limits.ts';
+import type { Verifier } from './verifier.ts';
+import { organizationHeaders } from './verifier-request.ts';
 
 interface HeaderSource {
 	readonly name: string;
@@ -16,7 +18,7 @@ interface HeaderSource {
 const BEARER_TOKEN = /^[A-Za-z0-9._~+/-]+=*$/;
 const ANY_TOKEN = /^[ -~]+$/;
 
-/** The headers and cookies in which the contracts of a gateway expect tokens. */
+/** The headers and cookies in which the contracts and the verifier of a gateway expect tokens. */
 export class TokenSources {
 	/** In lower case. */
 	readonly headerNames: readonly string[];
@@ -27,7 +29,7 @@ export class TokenSources {
 	readonly scheme: string | undefined;
 	readonly #headers: readonly HeaderSource[];
 
-	constructor(contracts: readonly Contract[], organizationHeaders: readonly string[] = []) {
+	constructor(contracts: readonly Contract[], verify?: Verifier) {
 		const sources = tokenSourcesOfAll(contracts);
 		// A source without a scheme takes the whole value, so it comes after those with one.
 		this.#headers = sources
@@ -35,8 +37,11 @@ export class TokenSources {
 			.toSorted((one, other) => (other.scheme?.length ?? 0) - (one.scheme?.length ?? 0))
 			.map(headerSourceOf);
 		this.headerNames = [...new Set(this.#headers.map(({ name }) => name))];
-		this.callerHeaderNames = [...this.headerNames, ...organizationHeaders];
-		this.cookieNames = sources.flatMap(({ cookie }) => cookie ?? []);
+		this.callerHeaderNames = [...this.headerNames, ...organizationHeaders(verify?.organizations)];
+		this.cookieNames = [
+			...sources.flatMap(({ cookie }) => cookie ?? []),
+			...(verify?.cookieNames ?? []),
+		];
 		this.scheme = sources.find(({ scheme }) => scheme !== undefined)?.scheme;
 	}
 

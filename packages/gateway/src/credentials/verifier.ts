@@ -42,6 +42,8 @@ export interface Verifier {
 	readonly certificate?: CertificateVerifier;
 	/** Returns the principal of a request without credentials; `undefined` if it stays a guest. Made by `loopback`. */
 	readonly guest?: (request: GuestRequest) => Verified | undefined;
+	/** The cookies that have its tokens, beside those that the contracts name. They get the same defence against forged requests. */
+	readonly cookieNames?: readonly string[];
 	/** Where requests name their organization. Made by `organizations`. */
 	readonly organizations?: OrganizationNames;
 	/** Describes each of its issuers that has not stated its tenants and scopes. Without this member, it has stated neither. */
@@ -183,6 +185,7 @@ export function credentials(...verifiers: readonly Verifier[]): Verifier {
 	return Object.assign(firstOf(verifiers), {
 		unstated,
 		expired: firstOf(expired),
+		cookieNames: verifiers.flatMap((verify) => verify.cookieNames ?? []),
 		...(apiKey.length > 0 && { apiKey: firstOf(apiKey) }),
 		...(certificate && { certificate }),
 		...(guest && { guest }),

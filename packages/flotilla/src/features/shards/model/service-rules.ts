@@ -14,6 +14,7 @@ const unmovable: Readonly<Record<string, string>> = {
 	locks: 'It uses locks, and each shard would grant the same lock and elect its own leader.',
 	crdts: 'It uses CRDTs, which all instances share, whatever their shard.',
 	sessions: 'It uses sessions, and a caller has no tenant before it has signed in.',
+	betterAuth: 'It uses Better Auth, and a caller has no tenant before it has signed in.',
 	connectors: 'It reads from a broker, and each shard would get every message.',
 };
 

@@ -1,0 +1,3 @@
+import { tryBetterAuth } from './suite.ts';
+
+tryBetterAuth('sqlite');

@@ -187,6 +187,11 @@ for (const [compiler, tsc] of Object.entries(COMPILERS)) {
 			const checked = entries().filter((name) => !name.startsWith('@flotilla/orm/drizzle'));
 			const all = checked.map((name, number) => `export * as e${number} from '${name}';`);
 			writeFileSync(join(directory, below, 'entries.ts'), all.join('\n'));
+			// The declarations of Better Auth name a module of Bun.
+			writeFileSync(
+				join(directory, below, 'bun.d.ts'),
+				"declare module 'bun:sqlite' { class Database {} }",
+			);
 			// If our types were missing, everything would compile.
 			const wrong = `
 				import { contract } from 'flotilla';

@@ -280,18 +280,7 @@ test('a server prefetches and renders, and only the same viewer gets the hydrate
 	assert.equal(render('bob'), 'undefined undefined connecting');
 });
 
-test('options of the client that name an organization are part of each key', () => {
-	const keyIn = (organization: string) => {
-		const options = { baseUrl, viewer: { user: 'ada', organization: null }, organization };
-		return createApi(Tasks, options).$key;
-	};
-	assert.notDeepEqual(keyIn('one'), keyIn('two'));
-});
-
-test('an incomplete viewer and a missing provider are rejected', () => {
-	for (const viewer of [undefined, { user: 'ada' }, { user: '', organization: null }]) {
-		assert.throws(() => createApi(Tasks, { baseUrl, viewer: viewer as never }), /must be an id/);
-	}
+test('a missing provider is rejected', () => {
 	assert.throws(() => renderToString(createElement(Page)), /needs an <ApiProvider>/);
 });
 

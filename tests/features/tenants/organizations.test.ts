@@ -96,7 +96,7 @@ async function open(options: GatewayOptions = {}) {
 const clients = { ...protocols, gRPC: (url: string) => grpc(url, ['desk.v1.Desk']) };
 for (const [name, connect] of Object.entries(clients)) {
 	test(`over ${name}, one token and one idempotency key stay apart in two organizations`, async () => {
-		const mcp = { operations: ['desk.me', 'desk.write'] };
+		const mcp = { operations: ['desk.open', 'desk.me', 'desk.write'] };
 		await using server = await open({ grpc: true, graphql: true, mcp });
 		using client = await connect(server.url);
 		for (const operation of ['me', 'write']) {

@@ -23,6 +23,7 @@ export {
 	type LaneOptions,
 	type PersonalFields,
 	type QueryDefinition,
+	type SignalDefinition,
 	type StreamOf,
 	stream,
 	type Upcaster,
@@ -51,10 +52,14 @@ export type { Cryptography, KeyPair, PrivateKey, PublicKey } from './host/crypto
 export { type App, app } from './service/app.ts';
 export type { Call, Delivery, Environment, Implementation } from './service/environment.ts';
 export { type OlderVersion, olderVersion } from './service/older-version.ts';
-export type { Saga, SagaStep, StepOptions } from './service/saga.ts';
+export type { Saga, SagaStep, StepOptions, StreamingStep } from './service/saga.ts';
 export type {
+	PieceOf,
+	SagaBatch,
 	SagaStatus,
+	SagaStreamOptions,
 	SignalOutcome,
+	SignalsOf,
 	StartedSaga,
 	StartSagaOptions,
 } from './service/saga-control.ts';

@@ -1,5 +1,5 @@
 /**
- * Stand-ins for services and resources, for tests that leave some of them out, and given-when-then for aggregates.
+ * Stand-ins for services and resources, for tests that leave some of them out, given-when-then for aggregates, and skipping the time of sagas.
  *
  * @module
  */
@@ -16,3 +16,4 @@ export {
 	type ResourceDouble,
 	resourceDouble,
 } from './testing/resource-double.ts';
+export { skipSagaTime } from './testing/skip-saga-time.ts';

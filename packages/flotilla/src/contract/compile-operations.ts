@@ -34,6 +34,8 @@ export interface Operation {
 	/** The schema of the result, or of each value of a streaming result. */
 	readonly output: WireSchema | undefined;
 	readonly streaming: boolean;
+	/** The schema of the pieces that the saga of a command streams. */
+	readonly pieces?: WireSchema | undefined;
 	/** The secret fields of the output. */
 	readonly secret: readonly string[];
 	readonly errors: ReadonlyMap<string, DeclaredErrorType>;
@@ -147,7 +149,7 @@ const bindingKeys = [
 ];
 /** No segment is empty but the last, and each has at most one field. */
 const ROUTE = /^(GET|POST|PUT|PATCH|DELETE) ((?:\/(?!\/)[\w.~:@-]*(?:\{\w+\}[\w.~:@-]*)?)+)$/;
-const commandKeys = ['idempotent', 'deduplicatedBy', ...laneKeys, 'from'];
+const commandKeys = ['idempotent', 'deduplicatedBy', ...laneKeys, 'from', 'pieces'];
 
 /** Validates and compiles every operation of a contract. */
 export function compileOperations(
@@ -210,6 +212,7 @@ function compileOperation(
 		upcasters: upcastersOf(given),
 		output,
 		streaming,
+		pieces: given.pieces && compileSchema(address, 'pieces', given.pieces),
 		secret: given.secret ?? [],
 		errors: compileErrors(address, given.errors ?? {}),
 		http: compileHttp(address, kind, contract, given, { input, output }),

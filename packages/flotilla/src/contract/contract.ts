@@ -1,3 +1,4 @@
+import { checkSignals } from './check-signals.ts';
 import { compileEvents, type EventType } from './compile-events.ts';
 import { compileOperations, type Operation } from './compile-operations.ts';
 import type { ContractDefinition } from './definition.ts';
@@ -78,8 +79,10 @@ export function contract<
 		'queries',
 		'commands',
 		'events',
+		'signals',
 	];
 	rejectUnknownKeys(`The contract '${name}'`, definition, known);
+	checkSignals(name, definition);
 	return {
 		'~flotilla': 'contract',
 		name,

@@ -195,6 +195,8 @@ export interface CommandDefinition extends OperationDefinition, LaneOptions {
 	 * made with an earlier schema version. Requests through the gateway must have the current form.
 	 */
 	readonly from?: Upcaster | readonly Upcaster[];
+	/** For a command whose handler is a saga: the schema of the pieces that its steps stream with `write`, and `sagaStream` reads. */
+	readonly pieces?: Schema;
 }
 
 /** The personal data in an event. */
@@ -241,6 +243,16 @@ export interface EventDefinition {
 	readonly allTenants?: boolean;
 }
 
+/** A message that a transaction of the service sends to one of its sagas. */
+export interface SignalDefinition {
+	/** One sentence for the readers of the contract. */
+	readonly description?: string;
+	/** A synchronous schema; absent when the signal has no data. */
+	readonly data?: Schema;
+	/** A required string field of the data that names the subject of the signal, at most 255 characters. A wait takes only signals with its `key`. */
+	readonly key?: string;
+}
+
 /** The definition of a contract: its operations and events, by name. */
 export interface ContractDefinition {
 	/** The major version, from 1: part of every address (`orders@1/place`, `/v1/orders`). */
@@ -259,4 +271,6 @@ export interface ContractDefinition {
 	readonly commands?: Readonly<Record<string, CommandDefinition>>;
 	/** Events that the service emits. */
 	readonly events?: Readonly<Record<string, EventDefinition>>;
+	/** The signals of its sagas. With it, `t.signal` and `s.wait` are typed, and reject any other name. */
+	readonly signals?: Readonly<Record<string, SignalDefinition>>;
 }

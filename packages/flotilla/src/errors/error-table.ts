@@ -317,7 +317,7 @@ export const errorTable = {
 		remedy: 'Look at its steps with `flotilla sagas show`, and correct their effects by hand.',
 	},
 	FLOTILLA_SAGA_NOT_FOUND: {
-		when: 'Code awaited the result of a saga that has not started, belongs to another command, or ended more than `sagaRetentionMs` ago.',
+		when: 'Code awaited the result or read the stream of a saga that has not started, belongs to another command, or ended more than `sagaRetentionMs` ago.',
 		effect: 'none',
 		status: 404,
 		remedy: 'Check the id. `sagaStatus` returns `undefined` for such a saga.',

@@ -10,10 +10,11 @@ import type { Contract } from '../contract/contract.ts';
 import type { Host } from '../host/host.ts';
 import type { Address } from '../host/network.ts';
 import type { Limits } from '../limits.ts';
+import type { SagaTime } from '../service/saga-control.ts';
 import type { Telemetry } from '../telemetry/telemetry.ts';
 
 /** A running app. Close it, or declare it with `await using`. */
-export interface Fleet extends AsyncDisposable, AdminConnection {
+export interface Fleet extends AsyncDisposable, AdminConnection, SagaTime {
 	/** The app's name. */
 	readonly name: string;
 	/** The contracts of all services that can be called here, wherever they run. */

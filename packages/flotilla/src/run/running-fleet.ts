@@ -32,6 +32,7 @@ import type {
 } from '../service/feature.ts';
 import { missingTransactionMembers } from '../service/feature-members.ts';
 import { startService } from '../service/running-service.ts';
+import type { SkippedTime } from '../service/saga-control.ts';
 import type { Service } from '../service/service.ts';
 import { cipherOf } from '../service/stored-secrets.ts';
 import type { Telemetry } from '../telemetry/telemetry.ts';
@@ -251,6 +252,14 @@ export class RunningFleet implements Fleet {
 
 	get operationsUrl(): string | undefined {
 		return this.#operations?.url;
+	}
+
+	'~skipSagaTime'(service: string, ms: number): Promise<SkippedTime> {
+		for (const feature of this.#features) {
+			const skipped = feature['~skipSagaTime']?.(service, ms);
+			if (skipped !== undefined) return skipped;
+		}
+		throw new TypeError(`This process runs no service '${service}' with a database.`);
 	}
 
 	async ready(): Promise<void> {

@@ -7,6 +7,7 @@ const hooks: OptionNames<FeatureInstance> = {
 	handlers: true,
 	admin: true,
 	failedWork: true,
+	'~skipSagaTime': true,
 	environmentOf: true,
 	clientOf: true,
 	transactionOf: true,

@@ -18,6 +18,7 @@ import type { CommandRunner } from '../work/command.ts';
 import type { UnitOfWork } from '../work/unit-of-work.ts';
 import type { App } from './app.ts';
 import type { Call } from './environment.ts';
+import type { SkippedTime } from './saga-control.ts';
 import type { AnyImplementation, Service } from './service.ts';
 import type { Siblings } from './shard-tools.ts';
 import type { Feature } from './uses.ts';
@@ -85,6 +86,8 @@ export interface FeatureInstance<
 	admin?(): Administrations | Promise<Administrations>;
 	/** Returns the failed work of a built-in kind for `flotilla work`. It is called once, together with `admin`. */
 	failedWork?(): Promise<FailedWorkStores>;
+	/** Only the sagas feature has it: see `SagaTime`. Returns `undefined` for a service without sagas here. */
+	'~skipSagaTime'?(service: string, ms: number): Promise<SkippedTime> | undefined;
 	/**
 	 * Adds members to the environment of a service.
 	 *

@@ -1,10 +1,31 @@
 import type { TenantOptions } from '../context/tenant-ids.ts';
 import type { CallArguments, ResponseOf } from '../contract/client.ts';
 import type { Contract } from '../contract/contract.ts';
+import type { InputOf, OutputOf, Schema } from '../contract/schema.ts';
 
 /** The definitions of the commands of a contract, by name. */
 export type CommandsOf<C> =
 	C extends Contract<string, infer D> ? NonNullable<D['commands']> : never;
+
+/** The definitions of the signals of a contract, by name; `undefined` if it declares none. */
+export type SignalsOf<C> = C extends { readonly definition: { readonly signals: infer S } }
+	? S
+	: undefined;
+
+/** What the steps of a contract's sagas may `write`. Each piece must match the `pieces` of its own command. */
+export type PieceOf<C> = WrittenPiece<CommandsOf<C>[keyof CommandsOf<C>]>;
+
+type WrittenPiece<Command> = Command extends { readonly pieces: infer S extends Schema }
+	? InputOf<S>
+	: never;
+
+type SignalName<C> = SignalsOf<C> extends undefined ? string : keyof SignalsOf<C> & string;
+
+type SignalArguments<Signals, Name> = Signals extends undefined
+	? [data?: unknown, options?: TenantOptions]
+	: Signals[Name & keyof Signals] extends { readonly data: infer S extends Schema }
+		? [data: InputOf<S>, options?: TenantOptions]
+		: [data?: null, options?: TenantOptions];
 
 /**
  * The members of a transaction for the sagas of its service. They take effect if and only if it commits. An id belongs to its
@@ -25,9 +46,14 @@ export interface SagaTransaction<C> {
 	 * Sends a signal that a saga waits for, now or later. Signals with one name are queued, at most 1,000 for a saga.
 	 *
 	 * @param name The name that the saga passes to `s.wait`.
-	 * @param data JSON, at most 256 KiB.
+	 * @param args The data, which is JSON of at most 256 KiB, and the tenant.
+	 * @throws {FlotillaError} `FLOTILLA_INPUT_INVALID`: the contract has `signals`, and the name or the data does not match them.
 	 */
-	signal(id: string, name: string, data?: unknown, options?: TenantOptions): Promise<SignalOutcome>;
+	signal<Name extends SignalName<C>>(
+		id: string,
+		name: Name,
+		...args: SignalArguments<SignalsOf<C>, Name>
+	): Promise<SignalOutcome>;
 	/**
 	 * Aborts the steps of a saga that are in flight, and compensates it. Its callers get `FLOTILLA_SAGA_COMPENSATED`.
 	 * Resolves with false if the saga has not started, has ended, or is compensating already.
@@ -76,6 +102,50 @@ export interface SagaObserver<C> {
 			options?: TenantOptions,
 		) => Promise<ResponseOf<CommandsOf<C>[Name]>>;
 	};
+	/**
+	 * Reads the pieces that the steps of a saga have written, and then new ones until it ends: `sagaStream.answer(id, { token })`.
+	 * It works on any instance, and as long as the saga is stored. Rejects with `FLOTILLA_SAGA_NOT_FOUND`, or with
+	 * `FLOTILLA_POSITION_INVALID` for a malformed token.
+	 */
+	readonly sagaStream: {
+		readonly [Name in keyof CommandsOf<C>]: CommandsOf<C>[Name] extends {
+			readonly pieces: infer S extends Schema;
+		}
+			? (id: string, options?: SagaStreamOptions) => AsyncIterable<SagaBatch<OutputOf<S>>>
+			: never;
+	};
+}
+
+/** The options of `sagaStream`. */
+export interface SagaStreamOptions extends TenantOptions {
+	/** Resumes after the batch that had this token. Default: from the start. */
+	readonly token?: string | undefined;
+}
+
+/** One value of `sagaStream`. A batch without pieces reports a reset or the state. */
+export interface SagaBatch<Piece> {
+	/** Resumes a reader after this batch. */
+	readonly token: string;
+	/**
+	 * Whether the reader must drop all pieces that it has, because the stream begins with this batch. That holds at the start, and
+	 * after the retry of a step has taken back pieces. The pieces of other steps then come again.
+	 */
+	readonly reset: boolean;
+	readonly pieces: Piece[];
+	/** The state of the saga. Only the last batch has `completed`, `rejected`, `compensated` or `terminated`. */
+	readonly state: SagaStatus['state'];
+}
+
+/** The member of a fleet behind `skipSagaTime` of `flotilla/testing`. */
+export interface SagaTime {
+	/** If all sagas of a service rest, skips `ms`, or the time until the first of them is due. */
+	'~skipSagaTime'(service: string, ms: number): Promise<SkippedTime>;
+}
+
+export interface SkippedTime {
+	/** The unfinished sagas before the skip. */
+	readonly sagas: 'none' | 'busy' | 'resting';
+	readonly skippedMs: number;
 }
 
 /** The progress of a saga. It has no inputs, results or errors, so a service may show it to its users. */

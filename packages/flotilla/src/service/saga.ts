@@ -2,7 +2,7 @@ import type { CallArguments, ResponseOf } from '../contract/client.ts';
 import type { Upcaster } from '../contract/definition.ts';
 import type { InputOf, OutputOf, Schema } from '../contract/schema.ts';
 import type { RetryPolicy } from '../work/retry-policy.ts';
-import type { CommandsOf, StartSagaOptions } from './saga-control.ts';
+import type { CommandsOf, PieceOf, SignalsOf, StartSagaOptions } from './saga-control.ts';
 import type { Needs, Transaction } from './transaction.ts';
 
 /**
@@ -24,12 +24,12 @@ export interface Saga<C, N extends Needs, U = never> {
 	 */
 	step<S extends Schema>(
 		name: string,
-		run: (step: SagaStep) => Promise<InputOf<S>> | InputOf<S>,
+		run: (step: StreamingStep<PieceOf<C>>) => Promise<InputOf<S>> | InputOf<S>,
 		options: StepOptions<OutputOf<S>, N> & { readonly output: S },
 	): Promise<OutputOf<S>>;
 	step<T>(
 		name: string,
-		run: (step: SagaStep) => Promise<T> | T,
+		run: (step: StreamingStep<PieceOf<C>>) => Promise<T> | T,
 		options?: StepOptions<T, N> & { readonly output?: undefined },
 	): Promise<T>;
 
@@ -51,7 +51,17 @@ export interface Saga<C, N extends Needs, U = never> {
 	 * Signals with the same name are queued, and each wait takes the next. It skips one that does not match the schema, and if no
 	 * other comes, the saga fails instead of timing out. A wait that has lost a `Promise.race` takes none, unless the code awaits it again,
 	 * or an `async` function or another combinator stands between the two.
+	 *
+	 * A signal that the contract declares needs no schema here. If it declares a `key`, the wait takes only signals with the given one.
 	 */
+	wait<Name extends keyof Declared<C>>(
+		name: Name,
+		options: KeyOption<Declared<C>[Name]> & { readonly timeoutMs: number },
+	): Promise<SignalData<Declared<C>[Name]> | undefined>;
+	wait<Name extends keyof Declared<C>>(
+		name: Name,
+		...options: Declared<C>[Name] extends { readonly key: string } ? [{ readonly key: string }] : []
+	): Promise<SignalData<Declared<C>[Name]>>;
 	wait<S extends Schema>(
 		name: string,
 		schema: S,
@@ -61,8 +71,15 @@ export interface Saga<C, N extends Needs, U = never> {
 
 	/**
 	 * Waits for the first signal with one of several names: `s.waitForAny({ approved: Approval, rejected: Reason })`. The others
-	 * stay queued.
+	 * stay queued. For declared signals without a `key`, a list of names is enough: `s.waitForAny(['approved', 'rejected'])`.
 	 */
+	waitForAny<Name extends keyof Declared<C>>(
+		names: readonly Name[],
+		options: { readonly timeoutMs: number },
+	): Promise<AnyDeclared<Declared<C>, Name> | undefined>;
+	waitForAny<Name extends keyof Declared<C>>(
+		names: readonly Name[],
+	): Promise<AnyDeclared<Declared<C>, Name>>;
 	waitForAny<S extends Readonly<Record<string, Schema>>>(
 		schemas: S,
 		options: { readonly timeoutMs: number },
@@ -106,6 +123,20 @@ export interface Saga<C, N extends Needs, U = never> {
 	continueAsNew(input?: CallArguments<CommandsOf<C>[keyof CommandsOf<C>]>[0]): Promise<never>;
 }
 
+type Declared<C> = SignalsOf<C> extends undefined ? Record<never, never> : SignalsOf<C>;
+
+type SignalData<Signal> = Signal extends { readonly data: infer S extends Schema }
+	? OutputOf<S>
+	: null;
+
+type KeyOption<Signal> = Signal extends { readonly key: string }
+	? { readonly key: string }
+	: unknown;
+
+type AnyDeclared<Signals, Name extends keyof Signals> = {
+	[One in Name]: { readonly name: One; readonly data: SignalData<Signals[One]> };
+}[Name];
+
 /** The result of `s.waitForAny`. */
 export type AnySignal<S extends Readonly<Record<string, Schema>>> = {
 	[Name in keyof S]: { readonly name: Name; readonly data: OutputOf<S[Name]> };
@@ -117,6 +148,18 @@ export interface SagaStep {
 	readonly signal: AbortSignal;
 	/** A UUID for external systems. It is the same in each attempt, and differs between steps. */
 	readonly idempotencyKey: string;
+}
+
+/** One attempt of `s.step`. */
+export interface StreamingStep<Piece = unknown> extends SagaStep {
+	/**
+	 * Adds a piece to the stream of the saga, which `sagaStream` reads. Pieces commit in batches, about every 50 ms, and all
+	 * before the outcome of the step. A retry of the step first takes them back.
+	 *
+	 * @throws {FlotillaError} `FLOTILLA_OUTPUT_INVALID`, which fails the saga without a retry: the piece does not match the `pieces` of
+	 *   the command or exceeds 256 KiB, the attempt has written more than 4 MiB, or the step has ended.
+	 */
+	write(this: void, piece: Piece): void;
 }
 
 /**
@@ -147,6 +190,11 @@ export interface CommonStepOptions<T, N extends Needs, Handle> {
 export interface StepOptions<T, N extends Needs> extends CommonStepOptions<T, N, SagaStep> {
 	/** The time for one attempt of the step or of `compensate`: 1 ms to 24 hours. Default: 5 minutes. */
 	readonly timeoutMs?: number;
+	/**
+	 * Whether the result gets its own commit while other steps still run. By default it shares the next commit of the saga, so a
+	 * crash before that repeats the step. Set it where a repetition costs money.
+	 */
+	readonly commitAtOnce?: boolean;
 }
 
 /** A call that `compensateWith` has described. */

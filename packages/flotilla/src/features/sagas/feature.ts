@@ -10,6 +10,7 @@ import { imported } from '../../host/lazy-import.ts';
 import { checkNeeded } from '../../service/check-needed.ts';
 import type { WithMiddleware } from '../../service/feature.ts';
 import { type FeatureInstance, type FeatureParts, feature } from '../../service/feature.ts';
+import type { SagaStreamOptions, SkippedTime } from '../../service/saga-control.ts';
 import type { AnyImplementation, Service } from '../../service/service.ts';
 import type { Feature } from '../../service/uses.ts';
 import { fieldsOf, text, texts } from '../../transport/fields.ts';
@@ -24,7 +25,7 @@ import type { RunningService, ServiceSagas } from './runner/service-sagas.ts';
 import { sagasMigrations } from './store/migrations.ts';
 import { sagasSchema } from './store/schema.ts';
 
-/** The sagas feature: `saga`, `sagaStatus`, `sagaResult`, and `t.startSaga`, `t.signal` and `t.cancelSaga`. */
+/** The sagas feature: `saga`, `sagaStatus`, `sagaResult`, `sagaStream`, and `t.startSaga`, `t.signal` and `t.cancelSaga`. */
 export const sagas: Feature = feature({
 	name: 'sagas',
 	migrations: withSchema(sagasSchema, sagasMigrations),
@@ -78,7 +79,16 @@ class SagasFeature implements FeatureInstance {
 					this.#sagasOf(name).result(
 						command,
 						{ id, whose: ownerOf(currentContext(), options) },
-						awaitingContext(name),
+						awaitingContext(name, 'sagaResult'),
+					),
+			),
+			sagaStream: boundMembers(
+				commandsByName(contract),
+				(command) => (id: string, options?: SagaStreamOptions) =>
+					this.#sagasOf(name).stream(
+						command,
+						{ id, whose: ownerOf(currentContext(), options), token: options?.token },
+						awaitingContext(name, 'sagaStream'),
 					),
 			),
 		};
@@ -128,6 +138,10 @@ class SagasFeature implements FeatureInstance {
 		return new Map([...this.#sagas].map(([service, sagas]) => [service, sagas.administered]));
 	}
 
+	'~skipSagaTime'(service: string, ms: number): Promise<SkippedTime> | undefined {
+		return this.#sagas.get(service)?.skipTime(ms);
+	}
+
 	async start(): Promise<void> {
 		for (const sagas of this.#sagas.values()) await sagas.check();
 		for (const { resumer } of this.#sagas.values()) resumer.start();
@@ -148,9 +162,9 @@ class SagasFeature implements FeatureInstance {
 	}
 }
 
-function awaitingContext(service: string): Context {
-	const context = callingContext(service, 'sagaResult');
+function awaitingContext(service: string, member: 'sagaResult' | 'sagaStream'): Context {
+	const context = callingContext(service, member);
 	if (!context.inTransaction) return context;
-	const message = `The service '${service}' awaited the result of a saga inside a transaction.`;
+	const message = `The service '${service}' awaited the ${member === 'sagaResult' ? 'result' : 'stream'} of a saga inside a transaction.`;
 	throw new FlotillaError('FLOTILLA_TX_NESTED', message);
 }

@@ -4,6 +4,16 @@ export const sagaLimits = {
 	idLength: 100,
 	/** Signals queued for one saga; further ones are rejected with `FLOTILLA_OVERLOADED`. */
 	queuedSignals: 1_000,
+	/** Characters of the key of a signal. A longer one is rejected with `FLOTILLA_INPUT_INVALID`. */
+	signalKeyLength: 255,
+	/** Characters of JSON that one attempt of a step may stream. Beyond that, `write` throws `FLOTILLA_OUTPUT_INVALID`. */
+	stepPiecesLength: 4_194_304,
+	/** How long a piece waits for others, so that they share a commit. */
+	batchDelayMs: 50,
+	/** Characters of a batch of pieces. A longer piece has a batch to itself. */
+	batchLength: 65_536,
+	/** Batches that one statement reads for a reader of a stream. */
+	pageBatches: 32,
 	/** Sagas that one poll takes over, or that one statement reads for a replay check. */
 	takeoverBatchSize: 50,
 	/** Sagas that one statement deletes, or whose owners it checks. */

@@ -95,7 +95,8 @@ class World {
 				return outside;
 			},
 			skipped: () => {},
-			within: (_, work) => work({ signal: new AbortController().signal, idempotencyKey: '' }),
+			within: (_, work) =>
+				work({ signal: new AbortController().signal, idempotencyKey: '', write() {} }),
 			send: async () => {},
 			compensateChild: async () => undefined,
 			effectsOf: () => ({ hasCalled: false, mayHaveEffect: false }),

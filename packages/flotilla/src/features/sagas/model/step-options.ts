@@ -23,6 +23,7 @@ export interface GivenOptions {
 	readonly compensateWith?: (commands: object, result: unknown) => unknown;
 	readonly retry?: RetryPolicy;
 	readonly timeoutMs?: number;
+	readonly commitAtOnce?: boolean;
 }
 
 /** The options of `s.step` and `s.tx`, after they were checked. */
@@ -33,6 +34,7 @@ export interface StepPlan {
 	readonly compensationFor?: ((result: unknown) => StoredCompensation) | undefined;
 	readonly retry?: RetryPolicy | undefined;
 	readonly timeoutMs?: number | undefined;
+	readonly commitAtOnce?: boolean | undefined;
 }
 
 export interface StepOptionsParts {
@@ -44,7 +46,7 @@ export interface StepOptionsParts {
 const ofTransactions = ['output', 'from', 'compensate', 'compensateWith', 'retry'];
 const names: Readonly<Record<'tx' | 'step', readonly string[]>> = {
 	tx: ofTransactions,
-	step: [...ofTransactions, 'timeoutMs'],
+	step: [...ofTransactions, 'timeoutMs', 'commitAtOnce'],
 };
 
 interface GivenStep {
@@ -59,7 +61,7 @@ export function planOf(
 	options: GivenOptions,
 	parts: StepOptionsParts,
 ): StepPlan {
-	const { output: schema, compensate, compensateWith, retry, timeoutMs } = options;
+	const { output: schema, compensate, compensateWith, retry, timeoutMs, commitAtOnce } = options;
 	const type = { schema, upcasters: upcastersOf(options), codeDigest };
 	const problem = problemOf(options, names[kind]) ?? problemOfUpcasters(type);
 	if (problem !== undefined) throw new TypeError(`The step '${step}' did not run: ${problem}.`);
@@ -67,7 +69,7 @@ export function planOf(
 		compensateWith &&
 		((result: unknown) =>
 			chosenCommand(step, (commands) => compensateWith(commands, result), parts));
-	return { type, compensate, compensationFor, retry, timeoutMs };
+	return { type, compensate, compensationFor, retry, timeoutMs, commitAtOnce };
 }
 
 function problemOf(options: GivenOptions, known: readonly string[]): string | undefined {

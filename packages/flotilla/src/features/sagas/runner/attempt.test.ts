@@ -27,7 +27,8 @@ async function attempt(
 		write,
 		readWaitInputs: async () => ({ nowMs: clock.wallMs(), signals: [], signalled: 0 }),
 		skipped: () => {},
-		within: (_, work) => work({ signal: new AbortController().signal, idempotencyKey: '' }),
+		within: (_, work) =>
+			work({ signal: new AbortController().signal, idempotencyKey: '', write() {} }),
 		send: async () => {},
 		compensateChild: async () => undefined,
 		effectsOf: () => ({ hasCalled: false, mayHaveEffect: false }),

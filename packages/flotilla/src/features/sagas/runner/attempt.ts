@@ -3,7 +3,7 @@ import { errorText, stringOf } from '../../../errors/error-text.ts';
 import { FlotillaError, isFlotillaError } from '../../../errors/flotilla-error.ts';
 import type { Timer } from '../../../host/clock.ts';
 import type { Limits } from '../../../limits.ts';
-import type { SagaStep } from '../../../service/saga.ts';
+import type { SagaStep, StreamingStep } from '../../../service/saga.ts';
 import type { RetryPolicy } from '../../../work/retry-policy.ts';
 import { sagaLimits } from '../limits.ts';
 import { type Incompatibility, incompatibilityOf, incompatible } from '../model/incompatibility.ts';
@@ -18,6 +18,7 @@ import type { WatchedPromise } from '../model/watched-promise.ts';
 import { type Compensate, Compensations, type CompensationsParts } from './compensations.ts';
 import { JournalWriter, type JournalWriterParts } from './journal-writer.ts';
 import { OpenWaits, type OpenWaitsParts, type Wait } from './open-waits.ts';
+import { type PieceStore, PieceWriter } from './piece-writer.ts';
 
 export interface AttemptParts extends OpenWaitsParts, JournalWriterParts, CompensationsParts {
 	/** Whether the saga is compensated: then no new step begins. */
@@ -31,9 +32,12 @@ export interface AttemptParts extends OpenWaitsParts, JournalWriterParts, Compen
 	/** Runs a part of a step under a timeout, with its own keys for the commands that it calls. */
 	readonly within: (
 		part: string,
-		work: (step: SagaStep) => unknown,
+		work: (step: StreamingStep) => unknown,
 		timeoutMs: number | undefined,
+		write?: StreamingStep['write'],
 	) => unknown;
+	/** The stream of the saga, if its command has `pieces`. */
+	readonly pieces?: PieceStore | undefined;
 	/** Whether a part that has failed has called a command, and whether one of them may have taken effect. */
 	readonly effectsOf: (part: string) => {
 		readonly hasCalled: boolean;
@@ -127,7 +131,7 @@ export class Attempt {
 
 	/** Implements `s.step`. */
 	step(name: string, run: (step: SagaStep) => unknown, plan: StepPlan = {}): Promise<unknown> {
-		const { within } = this.#parts;
+		const { within, pieces } = this.#parts;
 		const { compensate, timeoutMs } = plan;
 		const step = this.#replay.stepOf(name);
 		this.#register(step, plan, async (entry) => {
@@ -135,13 +139,37 @@ export class Attempt {
 			await within(compensationOf(step), (one) => compensate?.(result, one as never), timeoutMs);
 		});
 		return this.#askForResult(step, plan, async () => {
-			if (this.#journal.find(step) === undefined) {
+			const isRetry = this.#journal.find(step) !== undefined;
+			if (!isRetry) {
 				this.#journal.note({ step, state: 'begun', value: '', isCompensable: isCompensable(plan) });
 			}
 			await this.#writer.flush();
-			const result = await within(step, run, timeoutMs);
+			if (isRetry && pieces !== undefined) await pieces.retract(step);
+			const result = await (pieces === undefined
+				? within(step, run, timeoutMs)
+				: this.#streaming(new PieceWriter(step, pieces, this.#parts), (write) =>
+						within(step, run, timeoutMs, write),
+					));
 			this.#learn(afterEffect(() => this.#done(step, result, plan)));
+			// Otherwise the next write of the saga takes it along, which may wait for the other steps.
+			if (plan.commitAtOnce && this.#inFlight > 1) await this.#writer.flush();
 		});
+	}
+
+	/** Commits the pieces of a step before its outcome, so that a finished step has all of them. */
+	async #streaming(
+		writer: PieceWriter,
+		work: (write: StreamingStep['write']) => unknown,
+	): Promise<unknown> {
+		let result: unknown;
+		try {
+			result = await work(writer.write);
+		} catch (error) {
+			await (isDeclaredError(error) ? writer.end() : writer.abandon());
+			throw error;
+		}
+		await writer.end();
+		return result;
 	}
 
 	/** Implements `s.tx`. */

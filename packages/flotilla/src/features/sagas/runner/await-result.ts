@@ -1,3 +1,4 @@
+import { CallContext } from '../../../call/call-context.ts';
 import type { Context } from '../../../context/context.ts';
 import { lastingAddress } from '../../../context/identity.ts';
 import { givenId } from '../../../context/tenant-ids.ts';
@@ -59,10 +60,12 @@ async function findResponse(
 	return readResponse(cipher.decrypt(saga.response as string), saga.version);
 }
 
-export function sagaNotFound({ address }: Operation, id: string): FlotillaError {
+/** @param reader Its caller gets this error as it is, instead of `FLOTILLA_HANDLER_FAILED`. */
+export function sagaNotFound({ address }: Operation, id: string, reader?: Context): FlotillaError {
 	return new FlotillaError(
 		'FLOTILLA_SAGA_NOT_FOUND',
 		`${address} has no saga with the id '${id}'.`,
+		reader instanceof CallContext ? { details: { operation: reader.operation.address } } : {},
 	);
 }
 

@@ -10,6 +10,7 @@ import type { Service } from '../../../service/service.ts';
 import { boundMembers } from '../../../work/bound-members.ts';
 import { jobLimits } from '../../jobs/limits.ts';
 import { CodeDigests } from '../model/code-digests.ts';
+import { awaitedSignal, type DeclaredSignals } from '../model/declared-signals.ts';
 import { checkName, storedInput } from '../model/input-checks.ts';
 import type { Journal } from '../model/journal.ts';
 import { type GivenOptions, planOf, type StepOptionsParts } from '../model/step-options.ts';
@@ -20,6 +21,7 @@ import { waitForAnySignal, waitForSignal } from './signal-waits.ts';
 
 interface WaitOptions {
 	readonly timeoutMs?: number;
+	readonly key?: string;
 }
 
 /** An attempt, and what it is an attempt at. */
@@ -38,6 +40,7 @@ export interface HandleParts extends StepOptionsParts {
 	/** By the name of the operation. */
 	readonly versions: ReadonlyMap<string, ServedVersions>;
 	readonly digests: CodeDigests;
+	readonly signals: DeclaredSignals;
 }
 
 export function handlePartsOf(service: Service, limits: Limits): HandleParts {
@@ -46,6 +49,7 @@ export function handlePartsOf(service: Service, limits: Limits): HandleParts {
 		commands: commandsByName(contract),
 		commandsByNeed: commandsByNeed(needs),
 		limits,
+		signals: contract.definition.signals,
 		versions: servedVersionsOf(service),
 		digests: new CodeDigests(Object.values(needs)),
 	};
@@ -104,13 +108,26 @@ function handleOf(
 			const step = hasNumberedSleeps ? 'sleep' : `sleep ${name}`;
 			return attempt.wait(step, { signals: [], forMs: checkedMs(ms) });
 		},
-		wait: (name: string, schema: Schema, options?: WaitOptions) => {
+		wait: (name: string, second?: Schema | WaitOptions, third?: WaitOptions) => {
 			check(name, 'A wait did not begin');
-			return waitForSignal(attempt, name, schema, checkedMs(options?.timeoutMs ?? Infinity));
+			const hasSchema = second !== undefined && '~standard' in second;
+			const options = hasSchema ? third : second;
+			const given = { name, schema: hasSchema ? second : undefined, key: options?.key };
+			const { queue, schema } = awaitedSignal(parts.signals, given);
+			return waitForSignal(attempt, queue, schema, checkedMs(options?.timeoutMs ?? Infinity));
 		},
-		waitForAny: (schemas: Readonly<Record<string, Schema>>, options?: WaitOptions) => {
-			const [first, ...others] = Object.keys(schemas);
+		waitForAny: (given: Readonly<Record<string, Schema>> | string[], options?: WaitOptions) => {
+			const named = Array.isArray(given)
+				? given.map((name) => [name, undefined] as const)
+				: Object.entries(given);
+			const [first, ...others] = named.map(([name]) => name);
 			for (const name of [first, ...others]) check(name, 'A wait did not begin');
+			const schemas = Object.fromEntries(
+				named.map(([name, schema]) => [
+					name,
+					awaitedSignal(parts.signals, { name, schema }).schema,
+				]),
+			);
 			return waitForAnySignal(attempt, schemas, checkedMs(options?.timeoutMs ?? Infinity));
 		},
 		deprecatePatch: (name: string) => {

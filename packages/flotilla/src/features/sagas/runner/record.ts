@@ -1,6 +1,8 @@
 import { reportFailure } from '../../../admin/failed-work.ts';
 import { stackOf } from '../../../call/failure.ts';
 import { runInContext } from '../../../context/current.ts';
+import { hexIn } from '../../../context/hex.ts';
+import type { Operation } from '../../../contract/compile-operations.ts';
 import { sharedNow } from '../../../database/clocks/shared-clock.ts';
 import { runTag } from '../../../database/session/reading.ts';
 import type { Sql } from '../../../database/statements/sql.ts';
@@ -22,10 +24,12 @@ import { completedOutcome } from '../model/saga.ts';
 import type { OwnedSaga } from '../model/stored-saga.ts';
 import type { Suspension, WaitInputs } from '../model/waits.ts';
 import { compensateChild } from '../store/interventions.ts';
+import { appendPieces, retractPieces, type StreamingStepId, trimPieces } from '../store/pieces.ts';
 import { type CallerRecord, inputDigestOf, type ResponseParts, respond } from '../store/respond.ts';
-import { lostSaga, type NextState, renewSaga, writeSaga } from '../store/rows.ts';
+import { lostSaga, type NextState, renewSaga, type Writes, writeSaga } from '../store/rows.ts';
 import { readOutside } from '../store/signals.ts';
 import { writeOverflow } from './journal-writer.ts';
+import type { PieceStore } from './piece-writer.ts';
 import type { SagaCalls } from './step-calls.ts';
 
 export interface SagaRecorderParts {
@@ -36,6 +40,8 @@ export interface SagaRecorderParts {
 	readonly onEnded: (saga: OwnedSaga, caller: CallerRecord | undefined) => void;
 	/** Called when a saga has begun to wait for an operator. */
 	readonly onFailed: (saga: OwnedSaga) => void;
+	/** Called when the readers of a saga's stream have something new. */
+	readonly onStreamed: (id: string) => void;
 	readonly limits: Limits;
 	readonly cipher: ResultCipher;
 	readonly commands: ResponseParts['commands'];
@@ -85,6 +91,28 @@ export class SagaRecorder {
 	/** Writes changes of a journal, if this instance still owns the saga. */
 	write(saga: OwnedSaga, changes: Changes): Promise<void> {
 		return this.#transact((session) => this.#write(session, saga, changes));
+	}
+
+	/** The stream of a saga. Each change fails unless this instance still owns the saga. */
+	pieceStore(saga: OwnedSaga, command: Operation): PieceStore {
+		const { host, cipher, onStreamed } = this.#parts;
+		const change = async (
+			step: string,
+			write: (t: Writes, id: StreamingStepId) => Promise<void>,
+		): Promise<void> => {
+			const mark = hexIn('x'.repeat(16), [host.random.uint32(), host.random.uint32()]);
+			const id = { saga: saga.id, run: saga.run, step, mark };
+			await this.#transact(async (session) => {
+				await this.#write(session, saga, { entries: [], taken: [] });
+				await write({ run: runTag(session) }, id);
+			});
+			onStreamed(saga.id);
+		};
+		return {
+			command,
+			append: (step, batch) => change(step, (t, id) => appendPieces(t, id, cipher.encrypt(batch))),
+			retract: (step) => change(step, retractPieces),
+		};
 	}
 
 	/** The stored claim may outlive steps of its journal. Call it within each transaction that writes for a running saga. */
@@ -172,13 +200,16 @@ export class SagaRecorder {
 		saga: OwnedSaga,
 		journal: Journal,
 		decision: Decided<'continue'>,
-		{ version, inputSince: since }: ServedVersions,
+		{ version, inputSince: since, current }: ServedVersions,
 	): Promise<void> {
 		const { host } = this.#parts;
 		const inputDigest = inputDigestOf(saga, host.crypto);
-		return this.#enter(saga, journal, { state: 'running' }, (session) =>
-			renewSaga({ run: runTag(session) }, saga.id, { ...decision, inputDigest, version, since }),
-		);
+		return this.#enter(saga, journal, { state: 'running' }, async (session) => {
+			const t = { run: runTag(session) };
+			await renewSaga(t, saga.id, { ...decision, inputDigest, version, since });
+			// The run that ends here stays, because its readers may be behind.
+			if (current.pieces !== undefined) await trimPieces(t, saga.id, saga.run);
+		});
 	}
 
 	async #recordFailure(

@@ -37,6 +37,8 @@ export interface SagaRunnerParts {
 	readonly calls: Pick<CallPipeline, 'invoke'>;
 	/** Called when a saga must be resumed, now or after a delay. */
 	readonly released: () => void;
+	/** Called when the readers of a saga's stream may have something new. */
+	readonly onStreamed: (id: string) => void;
 	/** Called during a shutdown, as soon as no saga runs here. */
 	readonly drained: () => void;
 	readonly host: Host;
@@ -170,6 +172,7 @@ export class SagaRunner {
 		if (isLost || reason !== undefined || this.#isClosed) return false;
 		this.#warnIfLong(saga, stepsBefore, journal.size);
 		const decision = await this.#record(saga, running, ending);
+		if (command.operation.pieces !== undefined) this.#parts.onStreamed(saga.id);
 		if (decision.next !== 'compensate')
 			return decision.next === 'complete' || decision.next === 'reject';
 		running.calls = new SagaCalls(saga, command, this.#parts);
@@ -227,6 +230,7 @@ export class SagaRunner {
 		if (unreadable !== undefined)
 			return Promise.resolve({ type: 'failed', error: incompatible(unreadable) });
 		const { unit, host, recorder, limits, log, released } = this.#parts;
+		const { operation } = calls.call;
 		const attempt = new Attempt({
 			journal,
 			clock: host.clock,
@@ -237,6 +241,7 @@ export class SagaRunner {
 					this.#parts,
 				),
 			within: calls.within,
+			pieces: operation.pieces && recorder.pieceStore(saga, operation),
 			effectsOf: calls.effectsOf,
 			isCompensating: saga.rejection !== undefined,
 			readWaitInputs: async (after) => {

@@ -4,12 +4,13 @@ import { currentContext } from '../../../context/current.ts';
 import { uuidV7 } from '../../../context/identifiers.ts';
 import { type Owner, ownerOf, tenantOfId } from '../../../context/tenant-ids.ts';
 import type { Operation } from '../../../contract/compile-operations.ts';
+import { sharedNow } from '../../../database/clocks/shared-clock.ts';
 import { TenantIds } from '../../../database/migrations/tenant-ids.ts';
 import { separateReads } from '../../../database/session/single-statement.ts';
-import type { Database } from '../../../host/database.ts';
+import type { Database, SqlSession } from '../../../host/database.ts';
 import type { FeatureParts, WithMiddleware } from '../../../service/feature.ts';
 import { loggerOf } from '../../../service/running-service.ts';
-import type { SagaStatus } from '../../../service/saga-control.ts';
+import type { SagaBatch, SagaStatus, SkippedTime } from '../../../service/saga-control.ts';
 import type { ServedVersions } from '../../../service/served-versions.ts';
 import type { AnyImplementation, Service } from '../../../service/service.ts';
 import { StoredCommands } from '../../../service/stored-commands.ts';
@@ -27,10 +28,12 @@ import { sagaIds } from '../store/earlier-ids.ts';
 import { findLiving } from '../store/idle-sagas.ts';
 import { terminateSagas } from '../store/interventions.ts';
 import { type CallerRecord, callerKeyOf } from '../store/respond.ts';
+import { skipTime } from '../store/skip-time.ts';
 import { readStatus } from '../store/status.ts';
 import { awaitResult, endKey, sagaNotFound } from './await-result.ts';
 import { SagaCount } from './count.ts';
 import { checkSagasAtStart } from './deploy-check.ts';
+import { followStream, streamKey, streamPrefix } from './follow-stream.ts';
 import { type Attempts, type HandleParts, handlePartsOf, orchestrate } from './handle.ts';
 import { SagaRecorder } from './record.ts';
 import { SagaResumer } from './resume.ts';
@@ -105,9 +108,14 @@ export class ServiceSagas {
 			onDemand: { isBusy: () => this.resumer.isBusy },
 		});
 		const released = (): void => this.resumer.wake();
+		const onStreamed = (id: string): void => {
+			this.#results.recorded(streamKey(id));
+			database.notify(streamKey(id).key);
+		};
 		const count = new SagaCount(common);
 		const recorder = new SagaRecorder({
 			...common,
+			onStreamed,
 			onEnded: (...ended) => this.#ended(...ended),
 			onFailed: (saga) => {
 				if (saga.caller) this.#results.recorded(callerKeyOf(saga, saga.caller, host.crypto));
@@ -122,6 +130,7 @@ export class ServiceSagas {
 			needed: new StoredCommands(parts.app, Object.values(service.needs)),
 			spans: telemetry.spans,
 			released,
+			onStreamed,
 			drained: () => this.#results.leave(),
 		});
 		const owned = { ...common, workers, runner, count };
@@ -149,7 +158,8 @@ export class ServiceSagas {
 				this.#results.recheckAll();
 			},
 		};
-		const ofTransactions = { ...common, starter, commands: this.#handleParts.commands, wakeAll };
+		const { commands: byName, signals } = this.#handleParts;
+		const ofTransactions = { ...common, starter, commands: byName, signals, wakeAll };
 		unit.join({
 			begin: (context, session, _t, nesting, fenced) =>
 				new SagaTransaction(ofTransactions, context, session, nesting, fenced),
@@ -157,6 +167,8 @@ export class ServiceSagas {
 		database.onNotify((message) => {
 			// An empty message means that any other one may have been lost.
 			if (message === sagasMessage || message === '') released();
+			else if (message.startsWith(streamPrefix))
+				this.#results.recorded(streamKey(message.slice(streamPrefix.length)));
 		});
 	}
 
@@ -189,6 +201,37 @@ export class ServiceSagas {
 				context,
 			});
 		});
+	}
+
+	/** Implements `sagaStream`. */
+	async *stream(
+		command: Operation,
+		{
+			id,
+			whose,
+			token,
+		}: { readonly id: string; readonly whose: Owner; readonly token?: string | undefined },
+		context: Context,
+	): AsyncGenerator<SagaBatch<unknown>> {
+		if (command.pieces === undefined)
+			throw new TypeError(`${command.address} has no stream, because it declares no \`pieces\`.`);
+		if (!isSagaId(id)) throw sagaNotFound(command, id, context);
+		const read = <T>(work: (session: SqlSession) => Promise<T>): Promise<T> =>
+			this.#onShardOf(whose, context, () => this.#database.snapshot(work));
+		const found = await read((session) => this.#ids.resolve(session, whose, id));
+		const parts = { read, results: this.#results, cipher: this.#checkParts.cipher, context };
+		yield* followStream(command, { id: found.id, token }, parts);
+	}
+
+	/** See `skipTime`. */
+	async skipTime(ms: number): Promise<SkippedTime> {
+		const { database, clock } = this.administered;
+		const skipped = await database.transaction(
+			(session) => skipTime(session, ms, sharedNow(database, clock)),
+			'read-committed',
+		);
+		if (skipped.skippedMs > 0) this.administered.wake();
+		return skipped;
 	}
 
 	/** Implements `sagaStatus`. */

@@ -14,7 +14,7 @@ import { type Effect, FlotillaError } from '../../../errors/flotilla-error.ts';
 import { compensated } from '../../../errors/recorded-errors.ts';
 import type { Host } from '../../../host/host.ts';
 import type { Limits } from '../../../limits.ts';
-import type { SagaStep } from '../../../service/saga.ts';
+import type { StreamingStep } from '../../../service/saga.ts';
 import { type ServedVersions, servedVersionsOf } from '../../../service/served-versions.ts';
 import type { AnyHandler, AnyImplementation, Service } from '../../../service/service.ts';
 import type { SpanRing } from '../../../telemetry/spans.ts';
@@ -25,6 +25,7 @@ import type { Rejection } from '../model/saga.ts';
 import { earlierNameOf, partNameOf } from '../model/step-parts.ts';
 import { stepShape } from '../model/step-span.ts';
 import { type BegunSaga, inputOf } from '../model/stored-saga.ts';
+import { writeUndeclared } from './piece-writer.ts';
 
 /** A command of this version of the service. */
 export interface SagaCommand {
@@ -103,13 +104,15 @@ export class SagaCalls {
 	/** Runs a part of a step. It fails when its time is over, even if `work` ignores the signal. */
 	readonly within = (
 		part: string,
-		work: (step: SagaStep) => unknown,
+		work: (step: StreamingStep) => unknown,
 		timeoutMs: number = this.#parts.limits.sagaStepTimeoutMs,
+		write: StreamingStep['write'] = writeUndeclared,
 	): unknown =>
 		this.inPart(part, (call) => {
 			const { host } = this.#parts;
 			const keyOf = (): string => uuidV8(this.#digestOf(`external ${part}`));
-			const step: SagaStep = {
+			const step: StreamingStep = {
+				write,
 				get signal() {
 					return call.signal;
 				},

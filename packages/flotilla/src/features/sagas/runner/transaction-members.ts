@@ -22,6 +22,7 @@ import { boundMembers } from '../../../work/bound-members.ts';
 import type { FencedRun } from '../../../work/tenant-fence.ts';
 import type { TransactionRun } from '../../../work/transaction-part.ts';
 import { sagaLimits } from '../limits.ts';
+import { type DeclaredSignals, queueOfSent } from '../model/declared-signals.ts';
 import {
 	checkName,
 	checkSagaId,
@@ -42,6 +43,7 @@ export interface SagaTransactionParts {
 	readonly ids: TenantIds;
 	/** The commands of the service, by name. */
 	readonly commands: Readonly<Record<string, Operation>>;
+	readonly signals: DeclaredSignals;
 	/** Called when sagas can resume, here or in another process. */
 	readonly wakeAll: () => void;
 	readonly clock: Clock;
@@ -145,14 +147,15 @@ export class SagaTransaction implements TransactionRun {
 
 	#signal(
 		id: string,
-		{ name, data = null }: { readonly name: string; readonly data: unknown },
+		{ name: given, data = null }: { readonly name: string; readonly data: unknown },
 		whose: Owner,
 	): Promise<SignalOutcome> {
 		const { database, clock, limits, starter, ids } = this.#parts;
-		const subject = `The signal '${name}' was not sent`;
+		const subject = `The signal '${given}' was not sent`;
 		checkSagaId(id, subject);
-		checkName(name, subject);
+		checkName(given, subject);
 		const value = storedValue(data, limits);
+		const name = queueOfSent(this.#parts.signals, { name: given, data }, subject);
 		return this.#inTurn(subject, async () => {
 			const signal = { id: (await ids.resolve(this.#session, whose, id)).id, name, value };
 			const outcome = await signalSaga(this.#session, signal, sharedNow(database, clock));

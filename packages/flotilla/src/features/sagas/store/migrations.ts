@@ -210,6 +210,21 @@ create index concurrently if not exists flotilla_sagas_by_form on flotilla_sagas
 `,
 };
 
+/** The batches that steps have streamed. */
+const pieces: Migration = {
+	name: 'flotilla-0098-saga-pieces',
+	sql: `
+create table flotilla_saga_pieces (
+	saga text not null,
+	number bigint not null,
+	run bigint not null,
+	step text not null,
+	mark text not null,
+	value text not null,
+	primary key (saga, number)
+);`,
+};
+
 export const sagasMigrations: readonly Migration[] = [
 	table,
 	signals,
@@ -221,4 +236,5 @@ export const sagasMigrations: readonly Migration[] = [
 	tenantsIndex,
 	namedStates,
 	listIndexes,
+	pieces,
 ];

@@ -107,10 +107,11 @@ export async function renewSaga(
 	await t.run`delete from flotilla_saga_signals where saga = ${id} and name like 'flotilla:%'`;
 }
 
-/** Deletes sagas with their journals and signals. @param ids A list or a query. */
+/** Deletes sagas with their journals, signals and streams. @param ids A list or a query. */
 export async function deleteSagas(t: Writes, ids: Sql): Promise<void> {
 	await t.run`${setBased(sql`delete from flotilla_saga_steps where saga in (${ids})`)}`;
 	await t.run`${setBased(sql`delete from flotilla_saga_signals where saga in (${ids})`)}`;
+	await t.run`${setBased(sql`delete from flotilla_saga_pieces where saga in (${ids})`)}`;
 	await t.run`delete from flotilla_sagas where id in (${ids})`;
 }
 

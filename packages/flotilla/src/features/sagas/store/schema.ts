@@ -1,5 +1,5 @@
 /**
- * The sagas of a service, the journals of their steps, the signals that they have not taken yet, and the versions of their code.
+ * The sagas of a service, the journals of their steps, the signals that they have not taken yet, their streams, and the versions of their code.
  * `epoch` grows each time that a worker takes a saga, so that the one before can write no more.
  */
 export function sagasSchema(): string {
@@ -67,6 +67,16 @@ create table flotilla_saga_signals (
 	name text not null,
 	value text not null,
 	at_ms bigint not null,
+	primary key (saga, number)
+);
+
+create table flotilla_saga_pieces (
+	saga text not null,
+	number bigint not null,
+	run bigint not null,
+	step text not null,
+	mark text not null,
+	value text not null,
 	primary key (saga, number)
 );
 

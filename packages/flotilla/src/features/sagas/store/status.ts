@@ -1,7 +1,7 @@
 // The reads that say how far sagas are.
 
 import { sql } from '../../../database/statements/sql.ts';
-import type { SqlSession } from '../../../host/database.ts';
+import type { SqlRow, SqlSession } from '../../../host/database.ts';
 import type { SagaStatus } from '../../../service/saga-control.ts';
 import { shownState } from './states.ts';
 
@@ -14,15 +14,32 @@ export async function readStatus(session: SqlSession, id: string): Promise<SagaS
 	const { rows } = await session.query(sql`
 		select step, state, at_ms from flotilla_saga_steps
 		where saga = ${id} and state <> 'patched' order by number`);
-	const isRunning = saga.shown === 'waiting' || saga.shown === 'retrying';
 	return {
-		state: isRunning ? 'running' : (saga.shown as SagaStatus['state']),
-		hasEnded: saga.state === 'ended',
+		...stateOf(saga),
 		steps: rows.map((row) => ({
 			name: String(row.step),
 			state: row.state as SagaStatus['steps'][number]['state'],
 			atMs: Number(row.at_ms),
 		})),
+	};
+}
+
+/** Reads the state of a saga without its steps. @param operation The lasting address of its command. */
+export async function readState(
+	session: SqlSession,
+	id: string,
+	operation: string,
+): Promise<Omit<SagaStatus, 'steps'> | undefined> {
+	const { rows } = await session.query(sql`
+		select state, ${shownState} as shown from flotilla_sagas where id = ${id} and operation = ${operation}`);
+	return rows[0] && stateOf(rows[0]);
+}
+
+function stateOf({ state, shown }: SqlRow): Omit<SagaStatus, 'steps'> {
+	const isRunning = shown === 'waiting' || shown === 'retrying';
+	return {
+		state: isRunning ? 'running' : (shown as SagaStatus['state']),
+		hasEnded: state === 'ended',
 	};
 }
 

@@ -37,6 +37,7 @@ export async function pack(
 	const packed = [
 		{ name: 'flotilla_saga_steps', where: `saga in (select id from ${sagas})`, order: 'saga' },
 		{ name: 'flotilla_saga_signals', where: `saga in (select id from ${sagas})`, order: 'saga' },
+		{ name: 'flotilla_saga_pieces', where: `saga in (select id from ${sagas})`, order: 'saga' },
 		{ name: 'flotilla_sagas', where: isSagaOf(tenant, dialect), order: 'id' },
 		{ name: 'flotilla_jobs', where: hasOrigin(tenant, dialect), order: 'entry' },
 	];

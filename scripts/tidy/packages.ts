@@ -5,7 +5,7 @@ import type { Repository } from './repository.ts';
 const ROWS: readonly RegExp[] = [
 	/^packages\/(?:checkers|protocols|loader)$/,
 	/^packages\/flotilla$/,
-	/^packages\/(?:conformance|api-page|http|orm|react|webhooks)$/,
+	/^packages\/(?:conformance|ai|api-page|http|orm|react|webhooks)$/,
 	/^packages\/(?:gateway|engines\/(?!pglite$).+)$/,
 	/^packages\/engines\/pglite$/,
 	/^packages\/opentelemetry$/,

@@ -1,0 +1,15 @@
+/**
+ * Model requests, tool calls and approvals of the Vercel AI SDK as steps of a saga.
+ *
+ * @module
+ */
+
+export { type ApprovalOptions, type ApprovalRequest, approval } from './approval.ts';
+export {
+	type DurableModelOptions,
+	durableModel,
+	type ModelPart,
+	textDeltas,
+} from './durable-model.ts';
+export { durableTools, stepOf } from './durable-tools.ts';
+export type { RetryOptions } from './journaled-step.ts';

@@ -1,0 +1,6 @@
+import { simTests } from '@flotilla/simulator';
+
+simTests(import.meta.resolve('./desk.sim.ts'), {
+	seeds: process.env.FLOTILLA_FULL ? 100 : 2,
+	strict: true,
+});

@@ -20,6 +20,7 @@ const OTHERS = {
 	...manifestOf('packages/better-auth/').peerDependencies,
 	...manifestOf('packages/orm/').peerDependencies,
 	...manifestOf('packages/react/').devDependencies,
+	...manifestOf('packages/ai/').peerDependencies,
 };
 
 export type PackedPackages = Readonly<Record<string, { readonly file: string }>>;

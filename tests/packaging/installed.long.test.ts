@@ -51,6 +51,7 @@ function readmes(): [name: string, page: URL][] {
 
 test('every workspace that is not private is packed', () => {
 	assert.deepEqual(Object.keys(packages).sort(), [
+		'@flotilla/ai',
 		'@flotilla/api-page',
 		'@flotilla/better-auth',
 		'@flotilla/checkers',

@@ -1,5 +1,5 @@
 import { wrapLanguageModel } from 'ai';
-import type { StreamingStep } from 'flotilla';
+import type { SagaStep, StreamingStep } from 'flotilla';
 import {
 	checkOptions,
 	finalError,
@@ -9,6 +9,7 @@ import {
 } from './journaled-step.ts';
 
 type Model = ReturnType<typeof wrapLanguageModel>;
+type Params = Parameters<Model['doStream']>[0];
 
 /** A part of a provider's stream, such as `{ type: 'text-delta', id, delta }`. */
 export type ModelPart =
@@ -55,8 +56,8 @@ export function durableModel<Piece = never>(
 		model,
 		middleware: {
 			wrapGenerate: ({ model, params }) =>
-				request(async ({ signal }) => {
-					const whole = await model.doGenerate({ ...params, abortSignal: signal });
+				request(async (step) => {
+					const whole = await model.doGenerate(inStep(params, step));
 					checkFinished(whole);
 					// The request holds the whole conversation, which every step would store again.
 					const {
@@ -67,17 +68,23 @@ export function durableModel<Piece = never>(
 					return { ...kept, response };
 				}),
 			wrapStream: async ({ model, params }) => {
-				const parts = await request(async ({ signal, write }) => {
-					const { stream } = await model.doStream({ ...params, abortSignal: signal });
+				const parts = await request(async (step) => {
+					const { stream } = await model.doStream(inStep(params, step));
 					return collect(stream, (part) => {
 						const piece = pieces?.(part);
-						if (piece !== undefined) write(piece);
+						if (piece !== undefined) step.write(piece);
 					});
 				});
 				return { stream: streamOf(parts) };
 			},
 		},
 	});
+}
+
+/** A provider that honours the key does not charge for a request whose response a crash has lost. */
+function inStep(params: Params, { signal, idempotencyKey }: SagaStep): Params {
+	const headers = { 'idempotency-key': idempotencyKey, ...params.headers };
+	return { ...params, headers, abortSignal: signal };
 }
 
 /** Reads a whole response, and joins its deltas so that it fits into the journal. */

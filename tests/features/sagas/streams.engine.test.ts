@@ -43,5 +43,8 @@ test('a stream moves to another shard with its tenant', { skip: withoutPostgres 
 	next.act = (t) => t.signal('one', 'stop');
 	await client.act();
 	assert.equal((await reader.read(client)).text, 'Before.After.');
-	assert.deepEqual(await shards.query('stories', from, 'select 1 from @.flotilla_saga_pieces'), []);
+	assert.equal(
+		(await shards.query('stories', from, 'select 1 from @.flotilla_saga_pieces')).length,
+		0,
+	);
 });

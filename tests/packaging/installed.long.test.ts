@@ -184,8 +184,8 @@ for (const [compiler, tsc] of Object.entries(COMPILERS)) {
 			const below = `types-${compiler}-${moduleResolution}`;
 			writeExamples(new URL('README.md', root), `${below}/readme`);
 			for (const [name, page] of readmes()) writeExamples(page, `${below}/${name}`);
-			// The declarations of drizzle-orm itself compile only with `skipLibCheck`.
-			const checked = entries().filter((name) => !name.startsWith('@flotilla/orm/drizzle'));
+			// The declarations of drizzle-orm and of ai compile only with `skipLibCheck`.
+			const checked = entries().filter((name) => !/^@flotilla\/(?:orm\/drizzle|ai$)/.test(name));
 			const all = checked.map((name, number) => `export * as e${number} from '${name}';`);
 			writeFileSync(join(directory, below, 'entries.ts'), all.join('\n'));
 			// The declarations of Better Auth name a module of Bun.

@@ -31,6 +31,7 @@ const coreTables = [
 	'parked',
 	'persons',
 	'readers',
+	'saga_pieces',
 	'saga_signals',
 	'saga_steps',
 	'saga_versions',

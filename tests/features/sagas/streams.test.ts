@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { test } from 'node:test';
 import { gateway } from '@flotilla/gateway';
-import { contract } from 'flotilla';
+import { contract, service } from 'flotilla';
 import { nodeHost } from 'flotilla/engine';
 import { z } from 'zod';
 import { Replay } from './testing-replay.ts';
@@ -58,7 +58,7 @@ test('a stream is deleted with its saga', async () => {
 	await replay.until(() => count() === 0, 1_000);
 });
 
-test('a contract rejects a malformed signal', () => {
+test('a service rejects a malformed signal of its contract', () => {
 	const data = z.object({ id: z.int() });
 	for (const [signals, message] of [
 		[{ go: data }, /such as `{ data: schema }`/],
@@ -66,6 +66,7 @@ test('a contract rejects a malformed signal', () => {
 		[{ go: { date: data } }, /unknown key 'date'/],
 		[{ 'go on': {} }, /its name/],
 	] as const) {
-		assert.throws(() => contract('a', { version: 1, signals: signals as never }), { message });
+		const Broken = contract('a', { version: 1, signals: signals as never });
+		assert.throws(() => service(Broken, () => ({})), { message });
 	}
 });

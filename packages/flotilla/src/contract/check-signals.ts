@@ -1,11 +1,11 @@
 import { isRequiredText } from './compile-events.ts';
 import { compileSchema } from './compile-schema.ts';
-import type { ContractDefinition } from './definition.ts';
+import type { Contract } from './contract.ts';
 import { throwInvalidContract } from './invalid-contract.ts';
 import { isMemberName, memberNameRule, rejectUnknownKeys } from './naming.ts';
 
-/** Validates the signals of a contract. */
-export function checkSignals(service: string, definition: ContractDefinition): void {
+/** Validates the signals of a contract. Only its service uses them, so browsers do not load this. */
+export function checkSignals({ name: service, definition }: Contract): void {
 	for (const [name, given] of Object.entries(definition.signals ?? {})) {
 		const place = `The signal ${service}@${definition.version}/${name}`;
 		const reject = (reason: string): never =>

@@ -1,4 +1,3 @@
-import { checkSignals } from './check-signals.ts';
 import { compileEvents, type EventType } from './compile-events.ts';
 import { compileOperations, type Operation } from './compile-operations.ts';
 import type { ContractDefinition } from './definition.ts';
@@ -82,7 +81,6 @@ export function contract<
 		'signals',
 	];
 	rejectUnknownKeys(`The contract '${name}'`, definition, known);
-	checkSignals(name, definition);
 	return {
 		'~flotilla': 'contract',
 		name,

@@ -12,7 +12,7 @@ export type SignalsOf<C> = C extends { readonly definition: { readonly signals: 
 	? S
 	: undefined;
 
-/** What the steps of a contract's sagas may `write`. Each piece must match the `pieces` of its own command. */
+/** The pieces that the steps of a contract's sagas may `write`. Each must match the `pieces` of its own command. */
 export type PieceOf<C> = WrittenPiece<CommandsOf<C>[keyof CommandsOf<C>]>;
 
 type WrittenPiece<Command> = Command extends { readonly pieces: infer S extends Schema }

@@ -1,3 +1,4 @@
+import { checkSignals } from '../contract/check-signals.ts';
 import { checkUnions } from '../contract/check-unions.ts';
 import type { EventType } from '../contract/compile-events.ts';
 import type { Contract } from '../contract/contract.ts';
@@ -181,6 +182,7 @@ export function service(
 		checkDatabase(contract.name, options.database, options.migrations);
 	checkUpcasters(contract);
 	checkUnions(contract);
+	checkSignals(contract);
 	checkSecretFields(contract);
 	for (const { address, lane } of contract.operations.values()) checkLane(address, lane);
 	return {

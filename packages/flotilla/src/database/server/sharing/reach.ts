@@ -183,7 +183,7 @@ function applies({ on, defaultOf, asColumn }: Part, use: Use): boolean {
 /** The platform's migrations give these nothing that depends on the transaction. Any other table is looked up. */
 const PLATFORM_TABLES: ReadonlySet<string> = new Set(
 	`applied attempts decisions epochs erased event_names job_lanes jobs leases lock_tokens log log_positions mentions
-	migrations missed once parked persons readers saga_signals saga_steps saga_versions sagas schema_versions seals
+	migrations missed once parked persons readers saga_pieces saga_signals saga_steps saga_versions sagas schema_versions seals
 	sessions shares signing_keys snapshots start_points streams subscriptions turn views`
 		.split(/\s+/)
 		.map((name) => `flotilla_${name}`),

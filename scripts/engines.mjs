@@ -90,6 +90,11 @@ const ENGINES = {
 	caddy: debian('caddy', 'caddy'),
 	nginx: debian('nginx', 'nginx'),
 	redis: { ...debian('redis-server', 'redis-server'), start: startRedis },
+	// Each test starts its own server, as with NATS.
+	minio: {
+		...condaForge('minio-server', 'minio'),
+		start: (path) => ({ environment: { FLOTILLA_MINIO: path } }),
+	},
 	grpcio: {
 		find: () => globSync('/usr/lib/python3/dist-packages/grpc/__init__.py')[0],
 		install: () => apt('python3-grpcio'),

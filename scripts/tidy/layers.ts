@@ -15,6 +15,7 @@ const OPTIONAL: Readonly<Record<string, readonly string[]>> = {
 	'features/locks': ['locks.ts'],
 	'features/crdt': ['crdt.ts'],
 	'features/sessions': ['sessions.ts'],
+	'features/bucket': ['bucket.ts'],
 	'features/shards': ['shards.ts', 'internal-shards.ts'],
 	'features/consensus': ['features/byzantine', 'features/replication', ...REPLICATION],
 	'features/byzantine': ['byzantine.ts'],

@@ -16,6 +16,7 @@ const needed: Readonly<Record<string, readonly string[]>> = {
 	'flotilla/shards': ['shards'],
 	'flotilla/projections': ['projections'],
 	'flotilla/replication': ['consensus', 'consensus protocols', 'replication'],
+	'flotilla/bucket': ['bucket'],
 	'flotilla/sessions': ['sessions'],
 	// For `given()`.
 	'flotilla/testing': ['event-sourcing'],

@@ -42,17 +42,24 @@ export function headersOfContracts(
 	const bindings = contracts
 		.flatMap(({ operations }) => [...operations.values()])
 		.flatMap(({ http }) => http ?? []);
+	const hasDownloads = contracts.some(({ operations }) =>
+		operations.values().some(({ files }) => files?.download),
+	);
 	return {
 		taken: [
 			...ofProtocols,
 			...tokens.callerHeaderNames,
+			...(hasDownloads ? ['range', 'if-range'] : []),
 			...contracts.flatMap((contract) =>
 				[...contract.operations.values()].map((one) => keyHeaderOf(contract, one)),
 			),
 			...bindings.flatMap(({ headerNames }) => [...headerNames.values()]),
 			...bindings.flatMap(({ versionHeader }) => versionHeader?.[0] ?? []),
 		],
-		exposed: bindings.flatMap(({ responseHeaderNames }) => [...responseHeaderNames.values()]),
+		exposed: [
+			...bindings.flatMap(({ responseHeaderNames }) => [...responseHeaderNames.values()]),
+			...(hasDownloads ? ['accept-ranges', 'content-disposition', 'content-range'] : []),
+		],
 	};
 }
 

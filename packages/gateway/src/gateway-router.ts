@@ -75,8 +75,12 @@ export class GatewayRouter {
 	async start(grpc: GrpcHandler | undefined): Promise<void> {
 		const { options } = this;
 		const table = this.#table;
+		const files =
+			options.fleet.files &&
+			(await (await import('./files/file-routes.ts')).FileRoutes.load(options, this.#endpoints));
+		files?.addTo(table, this.allowed);
 		const serverOf = (route: Route): Serve => {
-			const handler = new OperationHandler(route, options);
+			const handler = new OperationHandler(route, options, route.operation.files && files);
 			return handler.serve.bind(handler);
 		};
 		for (const endpoint of this.#endpoints) {

@@ -182,7 +182,8 @@ export class GatewayServer {
 			const ofRoutes = this.#router.options.routes.map((route) => route.bodyBytes ?? 0);
 			const bodyBytes = Math.max(limits.bodyBytes, ...ofRoutes);
 			// Reject a large body before the client sends it.
-			if (!(Number(request.headers['content-length']) > bodyBytes)) response.writeContinue();
+			request.awaitsContinue = Number(request.headers['content-length']) > bodyBytes;
+			if (!request.awaitsContinue) response.writeContinue();
 			this.#receive(request, response);
 		});
 		server.on('checkExpectation', (request: HttpRequest, response: ServerResponse) => {

@@ -34,6 +34,14 @@ const ownLimits = {
 		description:
 			'Budget for the bodies of requests in flight. Beyond its share, the slowest requests of a client get 503.',
 	},
+	uploadsBytes: {
+		min: 16_777_216,
+		default: 268_435_456,
+		max: 68_719_476_736,
+		unit: 'bytes',
+		description:
+			'Budget for uploads of files, each of which holds up to 5 MiB. Beyond its share, a client gets 503.',
+	},
 	responsesBytes: {
 		min: 65_536,
 		default: 134_217_728,
@@ -232,6 +240,10 @@ export const fixedLimits = {
 	parsedAtOnceBytes: 4_096,
 	/** Bytes of a body beyond which its stream or unread response ends when other bodies need the memory. */
 	lastingBodyBytes: 16_384,
+	/** Bytes of an upload that must arrive within each `requestTimeoutMs`, until it is complete. */
+	uploadProgressBytes: 65_536,
+	/** Parts of a form with files, those files included. */
+	fileFormParts: 1_000,
 	/** How long a rejected body is read and dropped, so that the client can read the response. */
 	rejectedBodyMs: 2_000,
 	/** Connections that wait in the operating system to be accepted, if `net.core.somaxconn` allows as many. Clients try again a second later. */

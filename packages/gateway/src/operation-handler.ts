@@ -4,6 +4,7 @@ import { type BodyBounds, type BySender, largestBody, ofSender } from './body-si
 import { rejectForged } from './cross-origin.ts';
 import { reportDeprecation } from './deprecation.ts';
 import { writeEvents } from './event-stream.ts';
+import type { FileRoutes } from './files/file-routes.ts';
 import { parseForm } from './form-body.ts';
 import type { HandlerParts } from './handler-parts.ts';
 import { idempotencyKeyOf } from './idempotency-key.ts';
@@ -12,8 +13,10 @@ import { type Admission, recordsResults } from './pipeline/operation-pipeline.ts
 import { preferredWaitMs } from './prefer.ts';
 import { problemOf } from './problem.ts';
 import { parseQuery, type Query } from './query-string.ts';
+import { throwInvalidOptions } from './rejections.ts';
 import type { RequestContext, ResponseHeaders } from './request-context.ts';
 import { checkContent } from './request-head.ts';
+import type { RequestParts } from './request-input.ts';
 import { BoundOutput } from './responses/bound-output.ts';
 import { entityTag } from './responses/entity-tag.ts';
 import { wantsContractForm } from './responses/error-format.ts';
@@ -38,7 +41,11 @@ export class OperationHandler {
 	/** Set if a segment has more than a field, as in `{id}:cancel`. */
 	readonly #isSpelledLiterally: ((url: string) => boolean) | undefined;
 
-	constructor(route: Route, parts: HandlerParts) {
+	/** Present if the operation takes or returns a file. */
+	readonly #files: FileRoutes | undefined;
+
+	constructor(route: Route, parts: HandlerParts, files?: FileRoutes) {
+		this.#files = files;
 		const { limits, crossOrigin, transforms } = parts;
 		checkResumption(route);
 		this.#route = route;
@@ -65,6 +72,8 @@ export class OperationHandler {
 			: undefined;
 		this.#cookie = OperationCookie.of(route, crossOrigin);
 		this.#transform = transforms.find(({ address }) => address === operation.address);
+		if (this.#transform !== undefined && operation.files?.download)
+			throwInvalidOptions(`${operation.address} returns a file, which no transform can change`);
 	}
 
 	/** Admits a request, reads its body, calls the operation and sends the response. */
@@ -76,20 +85,25 @@ export class OperationHandler {
 		const gatewayRequest = context.gatewayRequest(this.#callOptionsOf(context));
 		const admission = await pipeline.admit(operation, gatewayRequest);
 		context.admission = admission;
-		const type = hasBody(request) ? checkContent(request, http.acceptsForms) : undefined;
+		const upload = this.#files?.formOf(this.#route, context);
+		const type = hasBody(request) && !upload ? checkContent(request, http.acceptsForms) : undefined;
 		const body =
 			type && (await bodies.receive(context, ofSender(this.#largestBody, context).bytes));
 		const turn = body && pipeline.awaitTurnToParse(operation, admission, body);
 		if (turn !== undefined) await turn;
 		let input: unknown;
 		try {
-			const form = body && type === 'form' ? await this.#formOf(context, body) : undefined;
-			input = this.#inputOf(context, fields, form ?? body);
+			const form = body && type === 'form' && { form: await this.#formOf(context, body) };
+			input = this.#inputOf(context, fields, upload ? await upload.receive() : form || body);
 		} catch (error) {
-			input = await pipeline.rejectInTurn(operation, admission, error);
+			const rejected = pipeline.rejectInTurn(operation, admission, error);
+			input = await (upload?.discardingOnFailure(rejected, 'any') ?? rejected);
 		}
 		if (operation.streaming) return this.#stream(context, input, admission);
-		const result = await pipeline.invoke(operation, input, admission);
+		const called = pipeline.invoke(operation, input, admission);
+		const result = await (upload?.discardingOnFailure(called, 'without effect') ?? called);
+		if (operation.files?.download)
+			return this.#files?.respondWithResult(context, result, this.#headersOf(admission));
 		let shown = this.#cookie === undefined ? result : this.#cookie.move(result, response);
 		if (this.#transform !== undefined && this.#hasOutput(context, result)) {
 			shown = await this.#applyTransform(this.#transform, shown, context);
@@ -142,7 +156,11 @@ export class OperationHandler {
 		return parseForm(body, context.request.headers['content-type'] ?? '', entries);
 	}
 
-	#inputOf(context: RequestContext, path: PathFields, body: Buffer | Query | undefined): unknown {
+	#inputOf(
+		context: RequestContext,
+		path: PathFields,
+		body: Buffer | Partial<RequestParts> | undefined,
+	): unknown {
 		const { url = '', headers } = context.request;
 		const mark = url.indexOf('?');
 		const query = parseQuery(mark < 0 ? '' : url.slice(mark + 1), this.#parts.limits.queryLength);
@@ -155,7 +173,7 @@ export class OperationHandler {
 				isJson && body.length > 0
 					? parseStrictJson(body, ofSender(this.#largestBody, context), replace)
 					: undefined,
-			form: isJson ? undefined : body,
+			...(!isJson && body),
 			headers,
 			cookie: this.#cookie?.read(context.request),
 		});

@@ -25,6 +25,7 @@ export function rejectConnection(
 		return;
 	}
 	const request = response?.req as HttpRequest | undefined;
+	if (request?.isUploading && error.code === 'ERR_HTTP_REQUEST_TIMEOUT') return;
 	if (request?.complete === true) {
 		// An earlier request is in progress, and the client expects its response next. It would mistake this
 		// one for it, although that request may be changing something.

@@ -36,6 +36,10 @@ export class HttpRequest extends nodeHttp.IncomingMessage {
 	context: RequestContext | undefined = undefined;
 	/** Whether node:http has handed the connection over, so that it can become a WebSocket. */
 	mayUpgrade = false;
+	/** Whether `UploadBody` limits the time of its body, instead of `requestTimeoutMs`. */
+	isUploading = false;
+	/** Whether its client holds back a large body until it gets `100 Continue`. */
+	awaitsContinue = false;
 }
 
 interface ContextParts {

@@ -1,12 +1,9 @@
 import { type RequestHead, unsupported } from '@flotilla/http';
 
 /** Rejects a body whose content type or encoding is not that of plain JSON, or of a form if it may be one. */
-export function checkContent({ headers }: RequestHead, acceptsForms = false): 'json' | 'form' {
-	const encoding = headers['content-encoding'];
-	if (encoding !== undefined && encoding.toLowerCase() !== 'identity') {
-		unsupported('The body is compressed, which is not supported.');
-	}
-	const type = headers['content-type'];
+export function checkContent(request: RequestHead, acceptsForms = false): 'json' | 'form' {
+	checkEncoding(request);
+	const type = request.headers['content-type'];
 	if (type === 'application/json') return 'json';
 	if (type === undefined) unsupported('The body has no content type.');
 	const match = /^([a-z]+\/[\w.+-]+)[\t ]*((?:;.*)?)$/i.exec(type);
@@ -23,6 +20,13 @@ export function checkContent({ headers }: RequestHead, acceptsForms = false): 'j
 			unsupported(`The charset ${value.slice(0, 32)} is not UTF-8.`);
 	}
 	return isForm ? 'form' : 'json';
+}
+
+export function checkEncoding({ headers }: RequestHead): void {
+	const encoding = headers['content-encoding'];
+	if (encoding !== undefined && encoding.toLowerCase() !== 'identity') {
+		unsupported('The body is compressed, which is not supported.');
+	}
 }
 
 /** Rejects a request that may have a body, if its content type is no media type (RFC 9110, section 8.3.1). */

@@ -16,7 +16,7 @@ import {
 import { BracketFields } from './bracket-fields.ts';
 import type { Query } from './query-string.ts';
 import { isObject, rejectMarked, shortened } from './strict-json.ts';
-import { plainPairs, TextField, valueOfKey } from './text-fields.ts';
+import { isTextField, plainPairs, TextField, valueOfKey } from './text-fields.ts';
 import { UnknownFieldsError } from './unknown-fields-error.ts';
 
 /** The parts of a request that become the input of an operation. */
@@ -24,10 +24,12 @@ export interface RequestParts {
 	/** Decoded values, by field. */
 	readonly path: Readonly<Record<string, string | undefined>>;
 	readonly query: Query;
-	/** The parsed body; `undefined` when there is none. */
+	/** The parsed body, or the parts in JSON of a form with files; `undefined` when there is none. */
 	readonly body: unknown;
 	/** The body, if it is a form. */
 	readonly form?: Query | undefined;
+	/** The files that have arrived in the form, by field. */
+	readonly files?: Readonly<Record<string, unknown>> | undefined;
 	readonly headers: IncomingHttpHeaders;
 	/** The value of the operation's cookie. */
 	readonly cookie?: string | undefined;
@@ -52,6 +54,8 @@ export class RequestInput {
 	/** The places of the fields that the schema names. */
 	readonly #places = new Map<string, FieldPlace>();
 	readonly #texts = new Map<string, TextField>();
+	/** The fields of a form with files that no text can stand for. */
+	readonly #jsonFields = new Set<string>();
 	/** The fields in the query, by the names of their parameters. */
 	readonly #queryFields = new Map<string, string>();
 	readonly #headerFields: readonly (readonly [field: string, header: string])[];
@@ -69,7 +73,10 @@ export class RequestInput {
 			const place = placeOf(http, field);
 			this.#places.set(field, place);
 			if (bracketFields.includes(field)) continue;
-			if (textPlaces.includes(place)) this.#texts.set(field, new TextField(operation, field));
+			const isInFileForm = place === 'body' && operation.files?.fields.size;
+			if (isInFileForm && !isTextField(this.#json, field)) this.#jsonFields.add(field);
+			else if (isInFileForm || textPlaces.includes(place))
+				this.#texts.set(field, new TextField(operation, field));
 			if (place === 'query') this.#queryFields.set(http.queryNames.get(field) ?? field, field);
 		}
 		this.#headerFields = [...http.headerNames].map(([field, name]) => [field, name.toLowerCase()]);
@@ -91,7 +98,11 @@ export class RequestInput {
 	read(parts: RequestParts): unknown {
 		const { query, form, body } = parts;
 		const issues: Issue[] = [];
-		const input = this.#fromBody(form === undefined ? body : this.#fromForm(form), issues);
+		const input = this.#fromBody(
+			form === undefined ? body : Object.assign(this.#fromForm(form), body),
+			issues,
+		);
+		if (this.#operation.files !== undefined) this.#addFiles(input, parts.files, issues);
 		if (query.size > 0) this.#addQuery(input, query, issues);
 		if (issues.length > 0) throwInvalidInput(this.#operation, issues);
 		this.#addHead(input, parts);
@@ -100,6 +111,23 @@ export class RequestInput {
 			rejectMarked(input);
 		} else rejectUnknownFields(this.#operation, input);
 		return this.#operation.input === undefined ? undefined : input;
+	}
+
+	/** Whether a part of a form with files is JSON, whatever its type says. */
+	takesOnlyJson(field: string): boolean {
+		return this.#jsonFields.has(field);
+	}
+
+	/** Only the gateway says where the bytes of a file are, so a client cannot name those of another. */
+	#addFiles(input: Input, files: RequestParts['files'], issues: Issue[]): void {
+		for (const field of this.#operation.files?.fields.keys() ?? []) {
+			if (input[field] === undefined) continue;
+			issues.push({
+				path: pointer(field),
+				message: 'Send this field as a file in a multipart form',
+			});
+		}
+		Object.assign(input, files);
 	}
 
 	#addHead(input: Input, { path, headers, cookie }: RequestParts): void {

@@ -2,7 +2,6 @@ import type { Contract } from 'flotilla';
 import { FlotillaError } from 'flotilla';
 import { checkHttp, type HttpOperation, type Operation } from 'flotilla/internal';
 import { keyHeaderOf } from './idempotency-key.ts';
-import { reachableOperations } from './pipeline/operation-pipeline.ts';
 import { RequestInput } from './request-input.ts';
 
 /** An operation with everything that the gateway needs to serve it. */
@@ -31,10 +30,10 @@ export interface Endpoint {
 export function endpointsOf(contracts: readonly Contract[]): readonly Endpoint[] {
 	const endpoints = new Map<string, Endpoint>();
 	const oldestFirst = contracts.toSorted((one, other) => one.version - other.version);
-	const reachable = oldestFirst.flatMap((contract) =>
-		reachableOperations(contract).map((operation) => ({ contract, operation })),
+	const all = oldestFirst.flatMap((contract) =>
+		[...contract.operations.values()].map((operation) => ({ contract, operation })),
 	);
-	for (const { contract, operation } of reachable) {
+	for (const { contract, operation } of all) {
 		const { http } = operation;
 		if (http === undefined) continue;
 		checkHttp(operation, http);

@@ -154,6 +154,14 @@ function numberOf(text: string): number {
 	return isOtherId || isRoundedInteger(text) ? rejectRounded(text) : value;
 }
 
+/** Whether a field takes a scalar, or a list of them. */
+export function isTextField(json: JsonSchema, name: string): boolean {
+	const schemas = knownFields(json).get(name)?.schemas ?? [];
+	const isList = allowedTypes(schemas, json)?.has('array');
+	const types = allowedTypes(isList ? itemSchemas(schemas, json) : schemas, json);
+	return types === undefined || ![...types].every(isComposite);
+}
+
 function isComposite(type: string): boolean {
 	return type === 'object' || type === 'array' || type === 'null';
 }

@@ -246,6 +246,7 @@ const rules: Readonly<Record<string, Checks | string>> = {
 		},
 	},
 	connectors: 'needs a broker: tests/features/brokers/testing-suite.ts',
+	bucket: 'a file has its tenant: tests/features/files/checks.ts',
 	sessions: 'a session has its tenant: features/sessions/stored-sessions.test.ts',
 	byzantine: 'its state is that of the service, like its tables',
 	consensus: 'stores bytes, and no id of a caller',

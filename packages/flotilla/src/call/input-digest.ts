@@ -34,7 +34,11 @@ function canonicalJson(root: unknown, ignoresTimes = false): string {
 		if (order === undefined || !isSameList(keys, order.keys)) {
 			order = {
 				keys,
-				sorted: keys.toSorted().map((key) => ({ key, label: `${scalarJson(key)}:` })),
+				// A retry uploads its file again, to another place. The checksum beside this key stands for the bytes.
+				sorted: keys
+					.filter((key) => key !== '~object' || !keys.includes('checksum'))
+					.sort()
+					.map((key) => ({ key, label: `${scalarJson(key)}:` })),
 			};
 			orders.set(keys[0], order);
 		}

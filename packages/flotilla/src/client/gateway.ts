@@ -130,7 +130,7 @@ export class Gateway implements Invoker<HttpCallOptions> {
 		const http = operation.http as HttpOperation;
 		const request = httpRequestOf(operation, http, input, this.#operations);
 		const headers = await this.#headersOf(call, request, options);
-		const { method, body } = request;
+		const { method, form, body = form } = request;
 		// Following a redirect could turn a command into a query, or return a login page.
 		const redirect = 'manual';
 		const init = {

@@ -3,6 +3,7 @@ import { placeOf } from '../contract/http-places.ts';
 import type { JsonSchema } from '../contract/schema.ts';
 import { allowedTypes, itemSchemas, knownFields } from '../contract/unknown-fields.ts';
 import { failure } from './failure.ts';
+import { formOf } from './files.ts';
 import { shadowOf } from './shadowed-routes.ts';
 
 /** A request to the gateway. */
@@ -12,6 +13,8 @@ export interface HttpRequest {
 	readonly target: string;
 	/** A JSON body; absent when there is no data. */
 	readonly body?: string;
+	/** Replaces `body` for a command that takes files. */
+	readonly form?: FormData;
 	/** The headers that carry fields, or the version of the contract; absent when there are none. */
 	readonly headers?: readonly (readonly [name: string, value: string])[];
 }
@@ -60,7 +63,14 @@ export function httpRequestOf(
 		method: http.method,
 		target: search === '' ? path : `${path}?${search}`,
 		...(headers.length > 0 && { headers }),
-		...(body !== undefined && { body: JSON.stringify(body) }),
+		...(body !== undefined &&
+			(operation.files?.fields.size
+				? {
+						form: formOf(operation, body as object, (field) =>
+							reject(operation, field, 'expected a File or a Blob'),
+						),
+					}
+				: { body: JSON.stringify(body) })),
 	};
 }
 

@@ -2,6 +2,7 @@ import type { Operation } from '../contract/compile-operations.ts';
 import { DeclaredError } from '../contract/declared-error.ts';
 import type { WireSchema } from '../contract/schema.ts';
 import { errorOf, isDeclared, isProblem, mismatch, notFromGateway, tooLarge } from './failure.ts';
+import { openDownload } from './files.ts';
 
 /**
  * Decodes a successful response.
@@ -11,6 +12,7 @@ import { errorOf, isDeclared, isProblem, mismatch, notFromGateway, tooLarge } fr
  */
 export async function decode(operation: Operation, response: Response): Promise<unknown> {
 	const { output } = operation;
+	if (operation.files?.download) return openDownload(operation, response);
 	const text = await boundedText(operation, response);
 	const isReplay = isReplayed(response);
 	const isEmpty = text === '';

@@ -1,4 +1,5 @@
 // The checks of HTTP bindings that `contract()` leaves to servers and exporters, so that pages need not load them.
+import { fileProblems } from './check-files.ts';
 import type { HttpOperation, Operation } from './compile-operations.ts';
 import { filledFields } from './filled-fields.ts';
 import { placeOf } from './http-places.ts';
@@ -39,6 +40,7 @@ export function checkHttp(operation: Operation, http: HttpOperation): void {
 		throwInvalidContract(`${subject} is invalid: ${problem}.`);
 	}
 	for (const find of [
+		fileProblems,
 		requestProblems,
 		bodyProblems,
 		accountProblems,

@@ -11,6 +11,7 @@ import type {
 	StreamOf,
 	Upcaster,
 } from './definition.ts';
+import { filesOf, type OperationFiles } from './file-fields.ts';
 import { basePathOf, type HttpShape } from './http-shape.ts';
 import { throwInvalidContract } from './invalid-contract.ts';
 import { isMemberName, memberNameRule, rejectUnknownKeys } from './naming.ts';
@@ -36,6 +37,8 @@ export interface Operation {
 	readonly streaming: boolean;
 	/** The schema of the pieces that the saga of a command streams. */
 	readonly pieces?: WireSchema | undefined;
+	/** `undefined` if it neither takes nor returns a file. */
+	readonly files: OperationFiles | undefined;
 	/** The secret fields of the output. */
 	readonly secret: readonly string[];
 	readonly errors: ReadonlyMap<string, DeclaredErrorType>;
@@ -213,6 +216,7 @@ function compileOperation(
 		output,
 		streaming,
 		pieces: given.pieces && compileSchema(address, 'pieces', given.pieces),
+		files: filesOf(input?.json, output?.json),
 		secret: given.secret ?? [],
 		errors: compileErrors(address, given.errors ?? {}),
 		http: compileHttp(address, kind, contract, given, { input, output }),

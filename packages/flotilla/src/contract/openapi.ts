@@ -4,6 +4,7 @@ import type { HttpOperation, Operation } from './compile-operations.ts';
 import type { Contract } from './contract.ts';
 import type { ContractDocument, DocumentOptions } from './document.ts';
 import { placeOf } from './http-places.ts';
+import { fileFormOf, fileResponse, rangeHeader, rangeResponses } from './openapi-files.ts';
 import { contractHints, operationHints } from './openapi-hints.ts';
 import { securityOf, securitySchemesOf } from './openapi-security.ts';
 import { compareText, inOrder } from './order.ts';
@@ -91,7 +92,11 @@ function describeOperation(
 	const adopt = (schema: JsonSchema) => components.adopt(schema, `${prefix}.input`, input?.json);
 	const body = bodyOf(operation, http, fields);
 	const parameters = parametersOf(operation, http, fields, adopt);
-	const requestBody = body && requestBodyOf(http, adopt(body.schema), body.required);
+	const requestBody =
+		body &&
+		(operation.files?.fields.size
+			? fileFormOf(operation, body, adopt)
+			: requestBodyOf(http, adopt(body.schema), body.required));
 	const errors = formatted ?? problemsOf(operation, http, body !== undefined, components);
 	const hints = operationHints(contract, operation, components, {
 		input: body?.schema,
@@ -110,6 +115,7 @@ function describeOperation(
 		...(requestBody && { requestBody }),
 		responses: {
 			[http.status]: successOf(operation, http, components),
+			...(operation.files?.download && rangeResponses),
 			...(isConditional(operation, http) && { 304: notModified }),
 			...errors,
 			...(http.shape.declaredErrors === 'data' && errorDataOf(operation, errors, components)),
@@ -158,7 +164,7 @@ function parametersOf(
 	fields: ReadonlyMap<string, KnownField>,
 	adopt: (schema: JsonSchema) => JsonSchema,
 ): readonly unknown[] {
-	const parameters: unknown[] = [];
+	const parameters: unknown[] = operation.files?.download ? [rangeHeader] : [];
 	for (const field of new Set([...http.pathFields, ...fields.keys()])) {
 		const place = placeOf(http, field);
 		if (place !== 'path' && place !== 'query' && place !== 'header') continue;
@@ -243,6 +249,7 @@ function problemsOf(
 	}
 	if (http.resumeField !== undefined)
 		platform.push('FLOTILLA_POSITION_INVALID', 'FLOTILLA_POSITION_EXPIRED');
+	if (operation.files?.download) platform.push('FLOTILLA_FILE_GONE');
 	if (http.matchField !== undefined) platform.push('FLOTILLA_IF_MATCH_MISSING');
 	if (http.cookieField !== undefined) platform.push('FLOTILLA_ORIGIN_NOT_ALLOWED');
 	const rejections = new Map<number, { codes: string[]; schemas: JsonSchema[] }>();
@@ -311,6 +318,8 @@ function successOf(operation: Operation, http: HttpOperation, components: Compon
 		...(http.cookieField !== undefined && { 'Set-Cookie': setCookie }),
 		...outputHeadersOf(operation, http, adopt),
 	};
+	if (operation.files?.download)
+		return { ...fileResponse, headers: { ...headers, ...fileResponse.headers } };
 	const body = responseBodyOf(operation, http);
 	if (body === undefined)
 		return { description: http.status < 300 ? 'Done.' : 'A redirect.', headers };

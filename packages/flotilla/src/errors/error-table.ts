@@ -589,6 +589,19 @@ export const errorTable = {
 		status: 413,
 		remedy: 'Send less data, or raise the limit if both sides have the memory for it.',
 	},
+	// Files.
+	FLOTILLA_FILE_GONE: {
+		when: 'A file has been deleted, its upload has expired, or it belongs to another tenant or service.',
+		effect: 'none',
+		status: 410,
+		remedy: 'Look the file up again, or upload it again.',
+	},
+	FLOTILLA_SIGNED_URL_INVALID: {
+		when: 'A signed URL of a bucket has expired, has been changed, or is for another method.',
+		effect: 'none',
+		status: 403,
+		remedy: 'Ask for a new URL.',
+	},
 	// The gateway.
 	FLOTILLA_UPSTREAM_FAILED: {
 		when: 'A service behind a proxy route cannot be reached, or aborted its response.',

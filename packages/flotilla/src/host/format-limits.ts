@@ -29,6 +29,8 @@ export const formatLimits = {
 	idempotencyWindowMs: 604_800_000,
 	/** How far in the future the timestamp of a generated idempotency key may be. */
 	idempotencyKeyAheadMs: 86_400_000,
+	/** Bytes of each part of an uploaded file but the last. S3 takes no smaller parts, and checksums depend on it. */
+	filePartBytes: 5_242_880,
 	/** Characters of an ordering key. */
 	orderingKeyLength: 255,
 	/** Bytes of a change notification between the processes of one database. */

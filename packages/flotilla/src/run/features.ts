@@ -99,7 +99,7 @@ export function createFeatures(
 		const units = new Map(
 			[...parts.units].filter(([name]) => services.some(({ contract }) => contract.name === name)),
 		);
-		const own = isResource(one) && { settings: settings?.get(one.name) };
+		const own = one.settings && { settings: settings?.get(one.name) };
 		// `Feature` hides the type of the parts from browser code.
 		const instance: FeatureInstance = one.create({ ...parts, services, units, ...own } as never);
 		rejectMisspeltHooks(one.name, instance);

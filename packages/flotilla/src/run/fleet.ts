@@ -1,5 +1,6 @@
 import type { AdminConnection } from '../admin/client.ts';
 import type { AdmissionControl } from '../call/admission/process-admission.ts';
+import type { FileTransfers } from '../call/files/file-transfers.ts';
 import type { Cancellation } from '../context/cancellation.ts';
 import type { Consistency, Seen } from '../context/consistency.ts';
 import type { Principal } from '../context/principal.ts';
@@ -37,6 +38,11 @@ export interface Fleet extends AsyncDisposable, AdminConnection, SagaTime {
 	 * process with neither a transport nor a database: its gateway then has its own.
 	 */
 	readonly admission: AdmissionControl | undefined;
+	/**
+	 * Moves the bytes of files for a gateway. In a test, `download(url)` and `upload(url, file)` use a signed URL without one.
+	 * Absent if the app has no bucket.
+	 */
+	readonly files?: FileTransfers | undefined;
 
 	/**
 	 * Creates a typed client for callers outside of services. All clients of a fleet are one session for `causal` reads.

@@ -6,7 +6,13 @@ import type { Host } from '../host/host.ts';
 import { checkProcessTokens, checkTokens, namesFile, type Tokens } from '../host/secrets.ts';
 import { nodeHost } from '../node/node-host.ts';
 import { observeProcess } from '../node/process-gauges.ts';
-import { type App, addressesServed, contractsOf, isExternalApi } from '../service/app.ts';
+import {
+	type App,
+	addressesServed,
+	contractsOf,
+	hasBucket,
+	isExternalApi,
+} from '../service/app.ts';
 import { isDatabaseGroup } from '../service/database-group.ts';
 import type { FeatureFactory } from '../service/feature.ts';
 import type { Service } from '../service/service.ts';
@@ -60,7 +66,7 @@ async function start(
 		host,
 	);
 	const options = onOwnShard(given, services);
-	const { networking, migrating, admitting, external } = modules;
+	const { networking, migrating, admitting, external, transfers } = modules;
 	// Code takes no time in a simulation.
 	if (host.clock.idleMs !== undefined && usesZod(app))
 		setSchemaCompiler((await import('../node/zod-compiler.ts')).busyValidatorOf);
@@ -138,6 +144,7 @@ async function start(
 			networking,
 			admitting,
 			external,
+			transfers,
 			registry,
 			member,
 			policies,
@@ -219,6 +226,11 @@ function usesZod(app: App): boolean {
 		.some((wire) => wire?.schema['~standard'].vendor === 'zod');
 }
 
+function hasFiles(app: App): boolean {
+	const operations = contractsOf(app).flatMap((contract) => [...contract.operations.values()]);
+	return operations.some(({ files }) => files) || app.services.some((one) => hasBucket(app, one));
+}
+
 async function checked(app: App, options: Omit<RunOptions, 'dataDir'>, host: Host) {
 	checkOptionNames(options);
 	const limits = resolveLimits(options.limits);
@@ -234,6 +246,7 @@ async function checked(app: App, options: Omit<RunOptions, 'dataDir'>, host: Hos
 	const admitting =
 		(networking ?? migrating) && (await import('../call/admission/call-admission.ts'));
 	const external = app.externalApis.length > 0 ? await import('./external-apis.ts') : undefined;
+	const transfers = hasFiles(app) ? await import('../call/files/file-transfers.ts') : undefined;
 	if (!isGroup) networking?.checkRegistry(options.transport, options.databases === undefined);
 	if (options.middleware !== undefined && typeof options.middleware !== 'function') {
 		throw new FlotillaError(
@@ -256,7 +269,7 @@ async function checked(app: App, options: Omit<RunOptions, 'dataDir'>, host: Hos
 		...app.externalApis.map(({ contract }) => contract),
 	]);
 	const settings = await readSettings(app, services, options.settings, host);
-	const modules = { networking, migrating, admitting, external };
+	const modules = { networking, migrating, admitting, external, transfers };
 	return { services, settings, rerunShare, limits, secretFiles, ...modules };
 }
 

@@ -2,7 +2,8 @@ import type { AdminPage, AdminRequest } from '../admin/request.ts';
 import type { AdminServer } from '../admin/server.ts';
 import type * as Admitting from '../call/admission/call-admission.ts';
 import { CallPipeline } from '../call/call-pipeline.ts';
-import { createClient } from '../call/client.ts';
+import { createClient, type Invoker } from '../call/client.ts';
+import type * as Transferring from '../call/files/file-transfers.ts';
 import { Seen } from '../context/consistency.ts';
 import type { Client } from '../contract/client.ts';
 import type { Operation } from '../contract/compile-operations.ts';
@@ -22,6 +23,7 @@ import {
 	contractsOf,
 	contractsServed,
 	externalApisOf,
+	hasBucket,
 } from '../service/app.ts';
 import type { GroupMember } from '../service/database-group.ts';
 import type {
@@ -62,6 +64,8 @@ interface RunningFleetParts {
 	readonly networking: typeof Networking | undefined;
 	/** Present with a `transport` or a database. */
 	readonly admitting: typeof Admitting | undefined;
+	/** Present if the app has a bucket. */
+	readonly transfers: typeof Transferring | undefined;
 	readonly broker: Broker | undefined;
 	readonly adminToken: Tokens | undefined;
 	readonly encryptionKey: Tokens | undefined;
@@ -100,6 +104,7 @@ export class RunningFleet implements Fleet {
 	readonly telemetry: Telemetry;
 	readonly limits: Limits;
 	readonly admission: Fleet['admission'];
+	readonly files: Fleet['files'];
 	readonly #directory: DataDirectory;
 	readonly #databases: ReadonlyMap<string, Database>;
 	readonly #calls: CallPipeline;
@@ -196,6 +201,16 @@ export class RunningFleet implements Fleet {
 			units,
 		});
 		this.#features = [...(external ? [external] : []), ...features.map(({ instance }) => instance)];
+		const files =
+			parts.transfers &&
+			new parts.transfers.FileTransfers({
+				contracts: this.contracts,
+				hasBucket: new Map(app.services.map((one) => [one.contract.name, hasBucket(app, one)])),
+				local: this.#features.flatMap(({ fileServers = [] }) => fileServers),
+				peers: this.#peers,
+				host,
+			});
+		this.files = files;
 		for (const { handlers = {} } of this.#features) {
 			for (const [name, handler] of Object.entries(handlers)) this.#peers.handle(name, handler);
 		}
@@ -211,7 +226,17 @@ export class RunningFleet implements Fleet {
 			const own = features
 				.filter((one) => one.services.includes(service))
 				.map(({ instance }) => instance);
-			startService({ service, settings, unit, features: own, host, telemetry, calls, limits });
+			startService({
+				service,
+				settings,
+				unit,
+				features: own,
+				host,
+				telemetry,
+				calls,
+				files,
+				limits,
+			});
 		}
 	}
 
@@ -276,12 +301,13 @@ export class RunningFleet implements Fleet {
 			);
 		}
 		const origin = { ...caller, isExternal: caller !== undefined, seen: this.#seen };
-		return createClient(contract, {
+		const invoker: Invoker = {
 			invoke: (operation, input, options) =>
 				this.#calls.invoke(operation, input, options ? { ...options, ...origin } : origin),
 			stream: (operation, input, options) =>
 				this.#calls.stream(operation, input, { ...options, ...origin }),
-		});
+		};
+		return createClient(contract, this.files?.around(invoker, caller?.principal) ?? invoker);
 	}
 
 	invoke(operation: Operation, input: unknown, caller: CallOrigin): Promise<unknown> {

@@ -10,7 +10,7 @@ import { rejectProblems } from '../errors/unknown-options.ts';
 import type { Host } from '../host/host.ts';
 import { type App, externalApisOf } from '../service/app.ts';
 import type { Service } from '../service/service.ts';
-import { resourcesOf } from '../service/uses.ts';
+import { featuresWithSettings } from '../service/uses.ts';
 
 /**
  * Reads the settings of the services that run here and of their resources, by name.
@@ -46,7 +46,7 @@ export async function readSettings(
 
 /** Everything that may have settings. */
 function ownersOf({ features }: App, services: readonly Service[], apis: App['externalApis']) {
-	const resources = resourcesOf({ services, features }).filter(({ settings }) => settings);
+	const resources = featuresWithSettings({ services, features });
 	return [
 		...[...services, ...apis].map(({ contract, settings }) => ({
 			name: contract.name,

@@ -6,9 +6,9 @@ import type { Service } from './service.ts';
 import {
 	checkFeatures,
 	type Feature,
+	featuresWithSettings,
 	isResource,
 	type Resource,
-	resourcesOf,
 	withResources,
 } from './uses.ts';
 
@@ -101,13 +101,14 @@ export function app(
 	const doubled = firstTwice(doubles.map((one) => one.name));
 	if (doubled !== undefined) reject(`The app '${name}' has two doubles of '${doubled}'.`);
 	const users = { services: all, features };
-	const taken = resourcesOf(users).find(
-		(one) =>
-			one.settings && [...own, ...externalApis].some(({ contract }) => contract.name === one.name),
+	const taken = featuresWithSettings(users).find((one) =>
+		[...own, ...externalApis].some(({ contract }) => contract.name === one.name),
 	);
 	if (taken !== undefined) {
 		reject(
-			`The resource '${taken.name}' would share its settings with the service of that name. Rename the resource.`,
+			isResource(taken)
+				? `The resource '${taken.name}' would share its settings with the service of that name. Rename the resource.`
+				: `The feature '${taken.name}' would share its settings with the service of that name. Rename the service.`,
 		);
 	}
 	return { '~flotilla': 'app', name, ...withResources(users, doubles), external, externalApis };
@@ -140,6 +141,13 @@ export function contractsOf({
 	external,
 }: Pick<App, 'services' | 'external'>): readonly Contract[] {
 	return [...contractsServed(services), ...external];
+}
+
+/** Whether a service has the feature `bucket`, which a process that does not use it has not loaded. */
+export function hasBucket({ features }: App, { uses }: Service): boolean {
+	return [...features, ...uses].some(
+		(one) => one.name === 'bucket' && one.settings && !isResource(one),
+	);
 }
 
 /** The external APIs that these services need. */

@@ -1,6 +1,7 @@
 import type { Administrations } from '../admin/administer.ts';
 import type { FailedWorkStores } from '../admin/failed-work-store.ts';
 import type { CallPipeline } from '../call/call-pipeline.ts';
+import type { FileServer } from '../call/files/file-server.ts';
 import type { Operation } from '../contract/compile-operations.ts';
 import type { Contract } from '../contract/contract.ts';
 import type { LaneOptions } from '../contract/definition.ts';
@@ -88,6 +89,8 @@ export interface FeatureInstance<
 	failedWork?(): Promise<FailedWorkStores>;
 	/** Only the sagas feature has it: see `SagaTime`. Returns `undefined` for a service without sagas here. */
 	'~skipSagaTime'?(service: string, ms: number): Promise<SkippedTime> | undefined;
+	/** The buckets of the built-in feature `bucket`, which callers in this process reach without the transport. */
+	readonly fileServers?: readonly FileServer[];
 	/**
 	 * Adds members to the environment of a service.
 	 *
@@ -205,7 +208,7 @@ export interface FeatureParts {
 	readonly broker?: Broker | undefined;
 	/** The server that keeps locks, if one is configured. */
 	readonly lockStore?: LockStore | undefined;
-	/** The checked settings of a resource. Other features have none. */
+	/** The checked settings of a resource or of the bucket. Other features have none. */
 	readonly settings?: unknown;
 	/** Runs calls, of services here and elsewhere. */
 	readonly calls: Pick<CallPipeline, 'invoke'>;

@@ -13,7 +13,7 @@ export interface OptionalFeature {
 
 /** The built-in features that a service can list in `uses`. Users' own features need no entry. */
 export const optionalFeatures: Readonly<
-	Record<'locks' | 'crdts' | 'sessions' | 'projections', OptionalFeature>
+	Record<'bucket' | 'locks' | 'crdts' | 'sessions' | 'projections', OptionalFeature>
 > = {
 	locks: {
 		name: 'locks',
@@ -22,6 +22,7 @@ export const optionalFeatures: Readonly<
 		transaction: ['fence'],
 		implementation: ['elect'],
 	},
+	bucket: { name: 'bucket', entryPoint: 'flotilla/bucket', environment: ['bucket'] },
 	crdts: { name: 'crdts', entryPoint: 'flotilla/crdt', environment: ['crdt'] },
 	sessions: { name: 'sessions', entryPoint: 'flotilla/sessions', environment: ['sessions'] },
 	projections: { name: 'projections', entryPoint: 'flotilla/projections' },

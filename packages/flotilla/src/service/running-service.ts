@@ -1,5 +1,6 @@
 import type { CallPipeline } from '../call/call-pipeline.ts';
 import { createClient, type Invoker } from '../call/client.ts';
+import type { FileTransfers } from '../call/files/file-transfers.ts';
 import type { Logger } from '../call/logger.ts';
 import { ResilientCallers } from '../call/resilient-callers.ts';
 import { currentTenant, requireTenant } from '../context/current.ts';
@@ -36,6 +37,8 @@ export interface StartServiceParts {
 	readonly host: Host;
 	readonly telemetry: Telemetry;
 	readonly calls: CallPipeline;
+	/** Present if the app has a bucket. */
+	readonly files?: FileTransfers | undefined;
 	readonly limits: Limits;
 }
 
@@ -104,18 +107,16 @@ function takeMembers(
 }
 
 function environmentOf(
-	{ service, settings, unit, features, host, telemetry, calls }: StartServiceParts,
+	{ service, settings, unit, features, host, telemetry, calls, files }: StartServiceParts,
 	commands: CommandRunner | undefined,
 	log: Logger,
 ): object {
 	const { name } = service.contract;
+	const invoker = files?.around(invokerOf(name, calls)) ?? invokerOf(name, calls);
 	const call = Object.fromEntries(
 		Object.entries(service.needs).map(([need, contract]) => {
 			const added = features.map((one) => one.clientOf?.(service, contract));
-			return [
-				need,
-				Object.freeze(Object.assign({}, ...added, createClient(contract, invokerOf(name, calls)))),
-			];
+			return [need, Object.freeze(Object.assign({}, ...added, createClient(contract, invoker)))];
 		}),
 	);
 	const resilientCallers = new ResilientCallers({ host, log });

@@ -12,6 +12,8 @@ export interface Feature<Members extends FeatureMembers = FeatureMembers> {
 	readonly name: string;
 	/** Applied to the database of each service that uses the feature, before the service's own migrations. */
 	readonly migrations?: readonly Migration[];
+	/** The schema of its settings, which the environment or `run()` give under its name. */
+	readonly settings?: Schema | undefined;
 	/** Creates the feature's instance for one process. */
 	readonly create: (parts: never) => object;
 	/** Carries the types. It has no value. */
@@ -110,6 +112,13 @@ interface Users<S extends User> {
 /** The resources of an app that these services use. */
 export function resourcesOf({ services, features }: Users<User>): readonly Resource[] {
 	return [...new Set([...features, ...services.flatMap(({ uses }) => uses)])].filter(isResource);
+}
+
+/** The features and resources of an app that have settings. */
+export function featuresWithSettings({ services, features }: Users<User>): readonly Feature[] {
+	return [...new Set([...features, ...services.flatMap(({ uses }) => uses)])].filter(
+		({ settings }) => settings,
+	);
 }
 
 /** Puts others in the place of the resources with their names. */

@@ -7,12 +7,15 @@ import { UpstreamConnections } from './upstream-connections.ts';
 export class GatewayBudgets {
 	/** Bytes of responses that are being built, or that their clients have not read yet. */
 	readonly responseBytes: Budget;
+	/** Bytes of the parts of files that are on their way to a bucket. */
+	readonly uploadBytes: Budget;
 	readonly graphqlCost: RecentCost;
 	readonly #upstreamsMax: number;
 	readonly #upstreams = new Map<string, UpstreamConnections>();
 
 	constructor(limits: GatewayLimits) {
 		this.responseBytes = new Budget(limits.responsesBytes);
+		this.uploadBytes = new Budget(limits.uploadsBytes);
 		this.graphqlCost = new RecentCost(limits.graphqlCostPerSecond, limits.graphqlCost);
 		this.#upstreamsMax = limits.upstreamConnections;
 	}

@@ -177,6 +177,7 @@ export class Http2Sessions {
 		if (stream.endAfterHeaders) return;
 		if (headers['content-length'] === undefined) headers['transfer-encoding'] = 'chunked';
 		const timer = this.#clock.setTimer(this.#limits.requestTimeoutMs, () => {
+			if ('isUploading' in request && request.isUploading) return;
 			const message = 'The request arrived too slowly.';
 			request.destroy(new FlotillaError('FLOTILLA_REQUEST_TIMEOUT', message));
 		});

@@ -360,9 +360,11 @@ export class OperationPipeline {
 	}
 }
 
-/** The operations that callers from outside can reach, by any protocol. Others are internal. */
+/** The operations that callers from outside can reach, by any protocol. Others are internal, or have files, which only REST carries. */
 export function reachableOperations({ operations }: Contract): readonly Operation[] {
-	return [...operations.values()].filter(({ auth }) => auth !== undefined);
+	return [...operations.values()].filter(
+		({ auth, files }) => auth !== undefined && files === undefined,
+	);
 }
 
 /** Whether the results of an operation are recorded under idempotency keys. */

@@ -123,16 +123,17 @@ export class CallMonitor {
 		return { ...wrap(calls, (result) => result), try: wrap(attempts, tried) } as Client<C>;
 	}
 
-	#watchedHandler(
-		{ address, kind, streaming }: Operation,
-		handler: Handler,
-		onRun?: () => void,
-	): Handler {
+	#watchedHandler(operation: Operation, handler: Handler, onRun?: () => void): Handler {
+		const { address, kind, streaming } = operation;
 		return (input, call) => {
 			onRun?.();
 			this.#runs.set(address, (this.#runs.get(address) ?? 0) + 1);
 			if (call.peer !== undefined) return handler(input, call);
-			const question = this.#question(address, call.input, principalOf(call));
+			const question = this.#question(
+				address,
+				withoutFiles(operation, call.input),
+				principalOf(call),
+			);
 			// Only an attempt of a saga runs a command without a deadline, and it repeats no call.
 			if (kind !== 'command' || call.remainingMs !== Infinity) question.handled++;
 			question.unresolved++;
@@ -169,7 +170,11 @@ export class CallMonitor {
 		// An older version has no separate handlers: those of the current version serve it.
 		if (!this.#runs.has(operation.address)) return call;
 		return (input, options) => {
-			const question = this.#question(operation.address, input, by.principal);
+			const question = this.#question(
+				operation.address,
+				withoutFiles(operation, input),
+				by.principal,
+			);
 			question.asked++;
 			this.#lastInputs.set(operation.address, input);
 			const site = captureCallSite();
@@ -194,6 +199,8 @@ export class CallMonitor {
 		const { output, address, kind, service } = operation;
 		// In the rollout of a major version, a response may be converted from that of the other one.
 		if (output === undefined || (this.#versions.get(service)?.size ?? 1) > 1) return;
+		// A client gets a stream in the place of the handler's result.
+		if (operation.files?.download) return;
 		const text = JSON.stringify(result);
 		if (question.results.has(text)) return;
 		for (const given of question.results) {
@@ -249,4 +256,10 @@ function principalOf(call: { readonly principal: Principal | undefined }): Princ
 	} catch {
 		return undefined;
 	}
+}
+
+/** A caller has the bytes of a file, and a handler only their place. */
+function withoutFiles({ files }: Operation, input: unknown): unknown {
+	if (!files?.fields.size || typeof input !== 'object' || input === null) return input;
+	return Object.fromEntries(Object.entries(input).filter(([name]) => !files.fields.has(name)));
 }

@@ -2,6 +2,7 @@ import type { Client, Contract, Principal } from 'flotilla';
 import type { AdminConnection } from 'flotilla/admin';
 import type { RandomSource } from 'flotilla/engine';
 import type { Resource } from 'flotilla/feature';
+import type { TextFile } from 'flotilla/files';
 import type { DoubledMethods } from 'flotilla/testing';
 import type { CheckResult, ReadRows } from '../kernel/assertions.ts';
 import type { ApiHandlers } from '../machine/api-doubles.ts';
@@ -18,6 +19,10 @@ export type Scenario = (world: World) => Promise<void> | void;
  */
 export interface World extends AdminConnection {
 	readonly seed: number;
+	/** Gets the file of a signed URL of a bucket, as a browser would. */
+	download(url: string): Promise<TextFile>;
+	/** Sends a file to a signed URL of a bucket, as a browser would. */
+	upload(url: string, file: Pick<TextFile, 'type' | 'text'>): Promise<void>;
 
 	/** Random numbers for the decisions of the scenario, the same for the same seed. */
 	readonly random: RandomSource;

@@ -27,6 +27,7 @@ import { faultPointsOf } from '../machine/host.ts';
 import type { LogBook } from '../machine/logs.ts';
 import type { Role } from '../machine/machine.ts';
 import { DATA_DIRECTORY } from '../machine/machine-app.ts';
+import { MemoryObjects } from '../machine/memory-objects.ts';
 import { HOME_SHARD, shardName } from '../machine/shard-names.ts';
 import type { SimulatedNetwork } from '../network/simulated-network.ts';
 import { recordedDatabases } from '../recording/recorded-database.ts';
@@ -66,6 +67,7 @@ export class SimulatedHardware {
 	/** See `FaultPoints.beforeDelivery`. A run of the oracles sets it. */
 	beforeDelivery: FaultPoints['beforeDelivery'];
 	readonly #options: SimulatedHardwareOptions;
+	readonly #objects: MemoryObjects;
 	/** By the name of the shard. */
 	readonly #servers = new Map<string, DatabaseMachine>();
 	readonly #storages = new Map<string, EmbeddedStorage>();
@@ -79,6 +81,7 @@ export class SimulatedHardware {
 
 	constructor(options: SimulatedHardwareOptions) {
 		this.#options = options;
+		this.#objects = new MemoryObjects(options.hasInstantServers);
 		options.recording.traits.askDatabase = ({ service, machine }, statement) =>
 			this.#servers.has(service)
 				? this.#servers.get(service)?.usesOf(statement)
@@ -98,8 +101,10 @@ export class SimulatedHardware {
 			recording,
 			process.machine,
 		);
+		const clock = clockOf(kernel, process);
 		return {
-			clock: clockOf(kernel, process),
+			clock,
+			objects: this.#objects.of(clock),
 			random: process.random,
 			faults: {
 				...faultPointsOf(kernel, process, (...delivery) => this.aimedDelayMs(...delivery)),

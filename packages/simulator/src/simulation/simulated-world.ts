@@ -2,6 +2,7 @@ import { type App, type Client, type Contract, type ErrorCode, isFlotillaError }
 import type { AdminPage, AdminRequest } from 'flotilla/admin';
 import type { SqlStatement } from 'flotilla/engine';
 import type { Resource } from 'flotilla/feature';
+import type { TextFile } from 'flotilla/files';
 import { describeFrames, rejectUnknownOptions, resourcesOf } from 'flotilla/internal';
 import type { ReplicatedOptions } from 'flotilla/replication';
 import { type Endpoint, type Fleet, type Registry, staticRegistry } from 'flotilla/run';
@@ -591,6 +592,27 @@ export class SimulatedWorld implements World {
 	admin(operation: string, request?: AdminRequest): Promise<AdminPage> {
 		const { process, fleet } = this.#clientMachine(this.#clients[0] as string);
 		return this.#inFlight(() => runAs(process, () => fleet.admin(operation, request)));
+	}
+
+	download(url: string): Promise<TextFile> {
+		return this.#withFiles(async (files) => {
+			const file = await files.download(url);
+			return { name: file.name, type: file.type, text: await file.text() };
+		});
+	}
+
+	upload(url: string, file: Pick<TextFile, 'type' | 'text'>): Promise<void> {
+		return this.#withFiles((files) => files.upload(url, { name: '', ...file }));
+	}
+
+	#withFiles<T>(use: (files: NonNullable<Fleet['files']>) => Promise<T>): Promise<T> {
+		const {
+			process,
+			fleet: { files },
+		} = this.#clientMachine(this.#clients[0] as string);
+		if (files === undefined)
+			throw new TypeError('The app has no bucket, so it has no signed URLs.');
+		return this.#inFlight(() => runAs(process, () => use(files)));
 	}
 
 	#clientMachine(name: string) {

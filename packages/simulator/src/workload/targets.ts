@@ -2,6 +2,7 @@ import type { App, Contract } from 'flotilla';
 import type { Operation } from 'flotilla/internal';
 import { rejectUnknownOptions } from 'flotilla/internal';
 import type { WorkloadOptions } from '../scenario/workload-options.ts';
+import { asUploaded } from './inputs/files.ts';
 import type { Schema } from './inputs/literals.ts';
 import { isPrincipal } from './script/script.ts';
 
@@ -82,7 +83,7 @@ function checkExamples({ operation, examples }: Target): void {
 		const unknown = fields.find((field) => properties !== undefined && !(field in properties));
 		if (unknown !== undefined && !additionalProperties)
 			throw new TypeError(`The input of '${name}' has no field '${unknown}', but an example does.`);
-		const checked = operation.input?.check(example);
+		const checked = operation.input?.check(asUploaded(operation, example));
 		const issues = checked instanceof Promise ? [] : (checked?.issues ?? []);
 		const own = issues.find(({ path }) => fields.includes(path.split('/')[1] ?? ''));
 		if (own !== undefined)
@@ -94,7 +95,7 @@ function checkExamples({ operation, examples }: Target): void {
 
 /** Says why an input is invalid. An asynchronous schema is left to the service. */
 export function problemOf({ operation }: Target, input: unknown): string | undefined {
-	const checked = operation.input?.check(input);
+	const checked = operation.input?.check(asUploaded(operation, input));
 	const [issue] = checked instanceof Promise ? [] : (checked?.issues ?? []);
 	return issue && `${issue.path || 'the input'}: ${issue.message}`;
 }

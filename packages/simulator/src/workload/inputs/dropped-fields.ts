@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Operation } from 'flotilla/internal';
+import { asUploaded } from './files.ts';
 import type { Schema } from './literals.ts';
 
 /** Such as `['lines', '0', 'sku']`. */
@@ -9,9 +10,12 @@ type Path = readonly string[];
  * The fields of a valid input that its handler would never see. The JSON Schema does not say whether a library keeps or
  * converts an undeclared field, so this validates the input without it. An asynchronous schema drops none.
  */
-export function droppedFieldsOf({ input: schema }: Operation, input: unknown): readonly Path[] {
+export function droppedFieldsOf(operation: Operation, input: unknown): readonly Path[] {
+	const schema = operation.input;
 	return undeclaredFieldsOf(schema?.json as Schema | undefined, input).filter((path) => {
-		const [whole, reduced] = [input, without(input, path)].map((one) => schema?.check(one));
+		const [whole, reduced] = [input, without(input, path)].map((one) =>
+			schema?.check(asUploaded(operation, one)),
+		);
 		return !(whole instanceof Promise) && isDeepStrictEqual(whole, reduced);
 	});
 }
@@ -24,6 +28,7 @@ export function withoutDroppedFields(operation: Operation, input: unknown): unkn
 /** Follows plain objects and lists. */
 function undeclaredFieldsOf(schema: Schema | undefined, value: unknown): readonly Path[] {
 	if (schema === undefined || typeof value !== 'object' || value === null) return [];
+	if (schema['x-file'] !== undefined) return [];
 	const { properties, items } = schema;
 	const isList = Array.isArray(value) && typeof items === 'object';
 	return Object.entries(value).flatMap(([key, member]): readonly Path[] => {

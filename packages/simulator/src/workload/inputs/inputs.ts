@@ -3,6 +3,7 @@ import type { AliasNames } from '../aliases.ts';
 import type { Choices, Weighted } from '../choices.ts';
 import type { Entity, Scalar } from '../entity.ts';
 import { isStateColumn } from '../word-lists.ts';
+import { generatedFile } from './files.ts';
 import { fits, Literals, type Schema } from './literals.ts';
 import type { Stage } from './memory.ts';
 import {
@@ -125,6 +126,7 @@ export class Inputs {
 		const choices = this.#choices;
 		const schema = resolved(typeof given === 'object' ? given : {}, draft.operation);
 		const { anyOf = schema.oneOf, allOf, examples = [], type = 'string' } = schema;
+		if (schema['x-file'] !== undefined) return generatedFile(schema['x-file'], choices);
 		if ('const' in schema) return schema.const;
 		if (schema.enum !== undefined) return this.#member(schema.enum, field, draft);
 		if (examples.length > 0 && choices.chance(0.7)) return choices.pick(examples);

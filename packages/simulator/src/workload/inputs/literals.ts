@@ -1,4 +1,5 @@
 import { Random, stringMatching } from 'fast-check';
+import type { FileRules } from 'flotilla/files';
 import { xorshift128plus } from 'pure-rand/generator/xorshift128plus';
 import { runOutside } from '../../kernel/kernel.ts';
 import type { Choices } from '../choices.ts';
@@ -8,6 +9,8 @@ import { type Field, keyedThingOf, thingOf } from './names.ts';
 /** The keywords of JSON Schema that a workload uses. */
 export interface Schema {
 	readonly $ref?: string;
+	/** The mark of `file()`. */
+	readonly 'x-file'?: FileRules;
 	readonly type?: string | readonly string[];
 	readonly const?: unknown;
 	readonly enum?: readonly unknown[];

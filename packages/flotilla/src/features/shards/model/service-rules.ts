@@ -3,7 +3,7 @@ import { createdTables } from '../../../database/migrations/created-tables.ts';
 import { schemaOf } from '../../../database/migrations/service-schema.ts';
 import { FlotillaError } from '../../../errors/flotilla-error.ts';
 import type { Dialect } from '../../../host/database.ts';
-import type { App } from '../../../service/app.ts';
+import { type App, hasBucket } from '../../../service/app.ts';
 import type { AnyImplementation, Service } from '../../../service/service.ts';
 import { meetsErasures } from '../../events/model/erasure-rules.ts';
 
@@ -27,6 +27,9 @@ export function problemsOfService(service: Service, app: App, dialect: Dialect):
 	);
 	return [
 		...[...new Set([...uses, ...app.features])].flatMap(({ name }) => unmovable[name] ?? []),
+		...(hasBucket(app, service)
+			? ['It has a bucket, whose list of files would not move with a tenant.']
+			: []),
 		...(meetsErasures(service)
 			? ['It meets events that erase persons, and an erasure would miss the log of a former shard.']
 			: []),

@@ -1,0 +1,87 @@
+import type { FileRules } from '../../contract/file-fields.ts';
+import type { StoredFile } from '../../contract/file-values.ts';
+
+/** An object in the bucket of a service. `''` stands for no tenant. */
+export interface ObjectAddress {
+	readonly tenant: string;
+	readonly id: string;
+}
+
+export interface PartRequest {
+	readonly tenant: string;
+	/** The response for the part before; absent for the first. */
+	readonly after?: WrittenPart | undefined;
+	readonly offset: number;
+	/** The id of the signed URL that has allowed the upload. */
+	readonly ticket?: string | undefined;
+	/** Present in the last part. */
+	readonly last?: Pick<StoredFile, 'name' | 'type' | 'checksum'> | undefined;
+}
+
+export interface WrittenPart {
+	readonly id: string;
+	/** See `ObjectPart`. */
+	readonly progress: string;
+}
+
+export interface ByteRange {
+	readonly offset: number;
+	readonly length: number;
+}
+
+/** What a signed URL allows. */
+export type Grant = { readonly tenant: string } & (
+	| { readonly method: 'GET'; readonly file: StoredFile; readonly inline: boolean }
+	| ({ readonly method: 'PUT'; readonly ticket: string; readonly name: string } & FileRules)
+);
+
+/**
+ * The bucket of one service, as gateways and clients reach it. It keeps nothing in memory between two requests, so any
+ * instance can serve each. The id of an object is random, and knowing it is the permission.
+ */
+export interface FileServer {
+	readonly service: string;
+	write(request: PartRequest, bytes: Uint8Array): Promise<WrittenPart>;
+	/** @throws {FlotillaError} `FLOTILLA_FILE_GONE` */
+	read(request: ObjectAddress & ByteRange): Promise<Uint8Array>;
+	/** Deletes an upload that no call has got. */
+	discard(request: ObjectAddress): Promise<void>;
+	/** @throws {FlotillaError} `FLOTILLA_SIGNED_URL_INVALID`: the token is invalid or has expired. `FLOTILLA_FILE_GONE` */
+	grantOf(request: { readonly token: string }): Promise<Grant>;
+}
+
+/** The name of the requests between instances. */
+export const filesHandler = 'files';
+
+/** Signed URLs are `/_files/SERVICE/TOKEN`. */
+export const signedUrlPrefix = '/_files';
+
+export function placeOfFile(file: StoredFile): { readonly service: string; readonly id: string } {
+	const [service = '', id = ''] = String(file?.['~object']).split('/');
+	return { service, id };
+}
+
+export function isStoredFile(value: unknown): value is StoredFile {
+	return typeof (value as Partial<StoredFile> | undefined)?.['~object'] === 'string';
+}
+
+/** A request is a line of JSON, followed by the bytes of a part. */
+export function encodeFileRequest(head: object, bytes: Uint8Array = new Uint8Array()): Uint8Array {
+	return Buffer.concat([Buffer.from(`${JSON.stringify(head)}\n`), bytes]);
+}
+
+/** Responds to the request of another instance. */
+export async function serveFileRequest(
+	body: Uint8Array,
+	serverOf: (service: string) => FileServer,
+): Promise<Uint8Array | string> {
+	const end = body.indexOf(0x0a);
+	const { service, method, request } = JSON.parse(new TextDecoder().decode(body.subarray(0, end)));
+	const server = serverOf(service);
+	if (method === 'read') return server.read(request);
+	if (method === 'grantOf') return JSON.stringify(await server.grantOf(request));
+	if (method === 'discard') return server.discard(request).then(() => 'null');
+	if (method !== 'write') throw new TypeError(`Buckets have no method '${method}'.`);
+	// The body is a view, which is valid only until the first await.
+	return JSON.stringify(await server.write(request, Buffer.from(body.subarray(end + 1))));
+}

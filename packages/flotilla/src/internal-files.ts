@@ -1,0 +1,4 @@
+// The part of `flotilla/internal` that only an app with a bucket loads.
+
+export { signedUrlPrefix } from './call/files/file-server.ts';
+export { fileHeaders } from './contract/file-names.ts';

@@ -81,7 +81,7 @@ export type {
 	ListenOptions,
 	Network,
 } from './host/network.ts';
-export type { ObjectPart, ObjectStore } from './host/object-store.ts';
+export type { ObjectPart, ObjectStore, ObjectStores, S3Options } from './host/object-store.ts';
 export type { RandomSource } from './host/random.ts';
 export type { TextKind, TypedText } from './host/typed-text.ts';
 export { meshFetch } from './node/mesh-fetch.ts';

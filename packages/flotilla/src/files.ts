@@ -4,6 +4,6 @@
  * @module
  */
 
+export { download, file } from './client/file-schemas.ts';
 export type { FileRules } from './contract/file-fields.ts';
-export { download, file } from './contract/file-schemas.ts';
 export type { Download, StoredFile, TextFile } from './contract/file-values.ts';

@@ -1,4 +1,4 @@
-// What holds for every store, and wherever the service runs.
+// These checks hold for every store, and wherever the service runs.
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import type { TestContext } from 'node:test';

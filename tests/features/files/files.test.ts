@@ -2,9 +2,12 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { mkdtempDisposableSync } from 'node:fs';
 import { request } from 'node:http';
+import { connect } from 'node:http2';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
+import { gatewayHandler } from '@flotilla/gateway';
 import { type App, app, contract, service } from 'flotilla';
 import { bucket } from 'flotilla/bucket';
 import { httpClient } from 'flotilla/client';
@@ -15,7 +18,7 @@ import { z } from 'zod';
 import { eventually } from '../../../examples/shop/app/src/testing-shop.ts';
 import office, { Documents } from './app.ts';
 import { checkOffice } from './checks.ts';
-import { formOf, openOffice, outcomeOf, principalOf } from './testing-office.ts';
+import { auth, formOf, openOffice, outcomeOf, principalOf } from './testing-office.ts';
 
 const png = (text: string) => new File([text], 'a.png', { type: 'image/png' });
 const multipart = { 'content-type': 'multipart/form-data; boundary=b' };
@@ -99,6 +102,35 @@ test('over HTTP', async (t) => {
 		await eventually(async () => assert.equal(opened.objects().length, 1));
 		upload.destroy();
 		await eventually(async () => assert.deepEqual(opened.objects(), []));
+	});
+
+	await t.test('a large file travels over HTTP/2, after `100 Continue`', async () => {
+		const session = connect(opened.url);
+		using _ = { [Symbol.dispose]: () => session.destroy() };
+		const body = `${head()}${'x'.repeat(9_000_000)}\r\n--b--`;
+		const common = { ':path': '/v1/documents/h2', authorization: 'Bearer acme' };
+		const upload = session.request({
+			...common,
+			...multipart,
+			':method': 'PUT',
+			expect: '100-continue',
+			'content-length': body.length,
+		});
+		await once(upload, 'continue');
+		assert.equal(JSON.parse(await text(upload.end(body))).sizeBytes, 9_000_000);
+		assert.equal((await text(session.request(common))).length, 9_000_000);
+	});
+
+	await t.test('a mounted gateway takes and returns files', async () => {
+		await using mounted = await gatewayHandler(opened.fleet, { auth, docs: false });
+		const client = httpClient(Documents, {
+			baseUrl: 'http://localhost',
+			token: () => 'acme',
+			fetch: (url, init) => mounted.fetch(new Request(url, init)),
+		});
+		await client.save({ id: 'mounted', content: png('x'.repeat(1_000_000)) });
+		const content = await client.content({ id: 'mounted' });
+		assert.deepEqual([content.sizeBytes, (await content.text()).length], [1_000_000, 1_000_000]);
 	});
 
 	await t.test('a plain form and the typed client carry other fields beside files', async () => {

@@ -1,4 +1,4 @@
-// What only real processes show: a kill, and their memory.
+// These checks need real processes, to kill them and to measure their memory.
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { type IncomingMessage, request } from 'node:http';

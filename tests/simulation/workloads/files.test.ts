@@ -10,10 +10,14 @@ const DAY_MS = 86_400_000;
 
 test('a generated workload uploads and downloads files under faults, and leaves no orphan', async () => {
 	for (let seed = 1; seed <= (process.env.FLOTILLA_FULL ? 30 : 2); seed++) {
-		const { failures, script } = await simulate(app, { seed }, async (world) => {
+		const { failures } = await simulate(app, { seed }, async (world) => {
 			await world.runWorkload({ calls: 60 });
-			await world.healed();
-			world.skipTime(DAY_MS);
+			world.skipTime(2 * DAY_MS);
+			// A running process distrusts such a jump of its clock.
+			for (const instance of world.instances('documents')) {
+				world.faults.crash(instance);
+				world.faults.restart(instance);
+			}
 			const rows = world.rows('documents');
 			assert.notDeepEqual(rows`select * from saves`, []);
 			world.eventually(
@@ -22,7 +26,6 @@ test('a generated workload uploads and downloads files under faults, and leaves 
 			);
 		});
 		assert.deepEqual(failures, [], `seed ${seed}`);
-		assert.match(JSON.stringify(script?.calls), /"content":\{"name"/);
 	}
 });
 

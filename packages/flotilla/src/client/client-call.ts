@@ -34,12 +34,8 @@ export class ClientCall {
 		this.operation = operation;
 		this.#web = web;
 		this.#caller = options.signal;
-		// Only the gateway knows when the files of a call have arrived. It applies the timeout from then on.
-		const {
-			timeoutMs = operation.files?.fields.size
-				? Infinity
-				: (operation.timeoutMs ?? DEFAULT_TIMEOUT_MS),
-		} = options;
+		const { timeoutMs = operation.files?.timeoutMs ?? operation.timeoutMs ?? DEFAULT_TIMEOUT_MS } =
+			options;
 		if (!(timeoutMs > 0)) throw new TypeError(`timeoutMs is ${timeoutMs}, but must be above 0.`);
 		// A longer timer would fire immediately.
 		this.#cancelDeadline =

@@ -1,20 +1,40 @@
 import type { Operation } from '../contract/compile-operations.ts';
+import type {
+	DescribeFiles,
+	FileField,
+	FileRules,
+	OperationFiles,
+} from '../contract/file-fields.ts';
 import { type Download, downloadOf } from '../contract/file-values.ts';
+import type { JsonSchema } from '../contract/schema.ts';
 import { notFromGateway } from './failure.ts';
+import { reject as rejectField } from './request.ts';
 
-/**
- * Makes the body of a command with files. The other fields are parts in JSON, which keeps their types and line ends.
- *
- * @param reject Throws for a field whose value is no file.
- */
-export function formOf(
-	{ files }: Operation,
-	fields: object,
-	reject: (field: string) => never,
-): FormData {
+/** Reads the marks that `file()` and `download()` leave in the JSON Schemas of an operation. */
+export const describeFiles: DescribeFiles<Operation> = (input, output) => {
+	const fields = new Map<string, FileField>();
+	for (const [name, json] of Object.entries(
+		(input?.json.properties ?? {}) as Record<string, JsonSchema>,
+	)) {
+		const isList = json.type === 'array';
+		const rules = ((isList ? json.items : json) as JsonSchema | undefined)?.['x-file'] as FileRules;
+		if (rules) fields.set(name, { ...rules, isList, maxFiles: isList ? Number(json.maxItems) : 1 });
+	}
+	const download = output?.json['x-download'] as OperationFiles<Operation>['download'];
+	return {
+		fields,
+		download,
+		// Only the gateway knows when the files of a call have arrived. It applies the timeout from then on.
+		...(fields.size > 0 && { formOf, timeoutMs: Infinity }),
+		...(download && { decode: openDownload }),
+	};
+};
+
+/** The fields beside the files are parts in JSON, which keeps their types and line ends. */
+function formOf(fields: object, operation: Operation): FormData {
 	const form = new FormData();
 	for (const [field, value] of Object.entries(fields)) {
-		if (!files?.fields.has(field)) {
+		if (!operation.files?.fields.has(field)) {
 			form.append(field, new Blob([JSON.stringify(value)], { type: 'application/json' }));
 			continue;
 		}
@@ -22,7 +42,8 @@ export function formOf(
 		if (value?.length === 0) form.append(field, '');
 		for (const file of [value].flat()) {
 			const blob = typeof file?.text === 'string' ? new Blob([file.text], file) : file;
-			if (typeof blob?.stream !== 'function' || !('size' in blob)) reject(field);
+			if (typeof blob?.stream !== 'function' || !('size' in blob))
+				rejectField(operation, field, 'expected a File or a Blob');
 			form.append(field, blob, file.name || 'file');
 		}
 	}
@@ -30,7 +51,7 @@ export function formOf(
 }
 
 /** @throws {FlotillaError} `FLOTILLA_HTTP_FAILED`: the response is no file of the gateway. */
-export function openDownload(operation: Operation, { headers, body, status }: Response): Download {
+function openDownload({ headers, body, status }: Response, operation: Operation): Download {
 	const [, name] = /filename\*=UTF-8''(.+)/.exec(headers.get('content-disposition') ?? '') ?? [];
 	if (name === undefined || body === null) {
 		body?.cancel().catch(() => {});

@@ -87,7 +87,12 @@ export class Gateway implements Invoker<HttpCallOptions> {
 	): Promise<unknown> {
 		const call = new ClientCall(this.#web, operation, options);
 		try {
-			return await this.#send(call, input, options, (response) => decode(operation, response));
+			return await this.#send(
+				call,
+				input,
+				options,
+				(response) => operation.files?.decode?.(response, operation) ?? decode(operation, response),
+			);
 		} finally {
 			call.end();
 		}
@@ -130,7 +135,7 @@ export class Gateway implements Invoker<HttpCallOptions> {
 		const http = operation.http as HttpOperation;
 		const request = httpRequestOf(operation, http, input, this.#operations);
 		const headers = await this.#headersOf(call, request, options);
-		const { method, form, body = form } = request;
+		const { method, body } = request;
 		// Following a redirect could turn a command into a query, or return a login page.
 		const redirect = 'manual';
 		const init = {
@@ -180,7 +185,7 @@ export class Gateway implements Invoker<HttpCallOptions> {
 		if (idempotencyKey !== undefined) checkKey(operation, idempotencyKey);
 		const headers = new Headers({
 			accept: `${contractMediaType}${routeTagOf(path)}, application/json, text/event-stream, application/problem+json`,
-			...(body !== undefined && { 'content-type': 'application/json' }),
+			...(typeof body === 'string' && { 'content-type': 'application/json' }),
 			// Without a time, unlike within the fleet, because a visitor's clock may be years off.
 			...(isRecorded && { 'idempotency-key': idempotencyKey ?? this.#web.uniqueName() }),
 			...(consistency !== undefined && { 'flotilla-consistency': consistency }),

@@ -3,7 +3,6 @@ import { placeOf } from '../contract/http-places.ts';
 import type { JsonSchema } from '../contract/schema.ts';
 import { allowedTypes, itemSchemas, knownFields } from '../contract/unknown-fields.ts';
 import { failure } from './failure.ts';
-import { formOf } from './files.ts';
 import { shadowOf } from './shadowed-routes.ts';
 
 /** A request to the gateway. */
@@ -11,10 +10,8 @@ export interface HttpRequest {
 	readonly method: string;
 	/** Path and query: `/v1/orders/7?full=true`. */
 	readonly target: string;
-	/** A JSON body; absent when there is no data. */
-	readonly body?: string;
-	/** Replaces `body` for a command that takes files. */
-	readonly form?: FormData;
+	/** A JSON body, or a form with files; absent when there is no data. */
+	readonly body?: string | FormData;
 	/** The headers that carry fields, or the version of the contract; absent when there are none. */
 	readonly headers?: readonly (readonly [name: string, value: string])[];
 }
@@ -63,14 +60,9 @@ export function httpRequestOf(
 		method: http.method,
 		target: search === '' ? path : `${path}?${search}`,
 		...(headers.length > 0 && { headers }),
-		...(body !== undefined &&
-			(operation.files?.fields.size
-				? {
-						form: formOf(operation, body as object, (field) =>
-							reject(operation, field, 'expected a File or a Blob'),
-						),
-					}
-				: { body: JSON.stringify(body) })),
+		...(body !== undefined && {
+			body: operation.files?.formOf?.(body as object, operation) ?? JSON.stringify(body),
+		}),
 	};
 }
 
@@ -131,7 +123,8 @@ function textOf(operation: Operation, name: string, value: unknown, isItem: bool
 	return String(value);
 }
 
-function reject(operation: Operation, name: string, message: string): never {
+/** @throws {FlotillaError} `FLOTILLA_INPUT_INVALID` */
+export function reject(operation: Operation, name: string, message: string): never {
 	const path = `/${name}`;
 	const text = `The input of ${operation.address} is invalid: ${path}: ${message}. Fix the fields listed in the message.`;
 	const details = { issues: [{ path, message }] };

@@ -2,7 +2,6 @@ import type { Operation } from '../contract/compile-operations.ts';
 import { DeclaredError } from '../contract/declared-error.ts';
 import type { WireSchema } from '../contract/schema.ts';
 import { errorOf, isDeclared, isProblem, mismatch, notFromGateway, tooLarge } from './failure.ts';
-import { openDownload } from './files.ts';
 
 /**
  * Decodes a successful response.
@@ -12,7 +11,6 @@ import { openDownload } from './files.ts';
  */
 export async function decode(operation: Operation, response: Response): Promise<unknown> {
 	const { output } = operation;
-	if (operation.files?.download) return openDownload(operation, response);
 	const text = await boundedText(operation, response);
 	const isReplay = isReplayed(response);
 	const isEmpty = text === '';

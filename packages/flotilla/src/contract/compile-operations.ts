@@ -38,7 +38,7 @@ export interface Operation {
 	/** The schema of the pieces that the saga of a command streams. */
 	readonly pieces?: WireSchema | undefined;
 	/** `undefined` if it neither takes nor returns a file. */
-	readonly files: OperationFiles | undefined;
+	readonly files: OperationFiles<Operation> | undefined;
 	/** The secret fields of the output. */
 	readonly secret: readonly string[];
 	readonly errors: ReadonlyMap<string, DeclaredErrorType>;
@@ -216,7 +216,7 @@ function compileOperation(
 		output,
 		streaming,
 		pieces: given.pieces && compileSchema(address, 'pieces', given.pieces),
-		files: filesOf(input?.json, output?.json),
+		files: filesOf(input, output),
 		secret: given.secret ?? [],
 		errors: compileErrors(address, given.errors ?? {}),
 		http: compileHttp(address, kind, contract, given, { input, output }),

@@ -1,4 +1,6 @@
-import type { JsonSchema } from './schema.ts';
+import type { Download } from './file-values.ts';
+import type { WireSchema } from './schema.ts';
+import { everyPart, partsOf } from './zod-schema.ts';
 
 /** The files that a field, or a signed URL, accepts. */
 export interface FileRules {
@@ -15,25 +17,35 @@ export interface FileField extends FileRules {
 }
 
 /** The files that an operation takes and returns. */
-export interface OperationFiles {
+export interface OperationFiles<Operation> {
 	readonly fields: ReadonlyMap<string, FileField>;
 	/** Present if the output is a `download()`. */
 	readonly download: { readonly inline: boolean } | undefined;
+	/** For the client over HTTP: the body of a command with files. */
+	readonly formOf?: (fields: object, operation: Operation) => FormData;
+	/** For the client over HTTP: the result of a `download()`. */
+	readonly decode?: (response: Response, operation: Operation) => Download;
+	/** For the client over HTTP: replaces the timeout of the contract. */
+	readonly timeoutMs?: number;
 }
 
-/** Finds the marks that `file()` and `download()` leave in JSON Schemas. Returns `undefined` if there are none. */
-export function filesOf(
-	input: JsonSchema | undefined,
-	output: JsonSchema | undefined,
-): OperationFiles | undefined {
-	const fields = new Map<string, FileField>();
-	for (const [name, json] of Object.entries(
-		(input?.properties ?? {}) as Record<string, JsonSchema>,
-	)) {
-		const isList = json.type === 'array';
-		const rules = ((isList ? json.items : json) as JsonSchema | undefined)?.['x-file'] as FileRules;
-		if (rules) fields.set(name, { ...rules, isList, maxFiles: isList ? Number(json.maxItems) : 1 });
+/** `file()` and `download()` keep it in their definition as `~files`, so that only a page with files bundles their code. */
+export type DescribeFiles<Operation> = (
+	input: WireSchema | undefined,
+	output: WireSchema | undefined,
+) => OperationFiles<Operation>;
+
+/** Returns `undefined` for an operation without files. */
+export function filesOf<Operation>(
+	input: WireSchema | undefined,
+	output: WireSchema | undefined,
+): OperationFiles<Operation> | undefined {
+	let describe: DescribeFiles<Operation> | undefined;
+	for (const wire of [input, output]) {
+		everyPart(wire?.schema ?? {}, (definition) => {
+			describe ??= definition['~files'] as typeof describe;
+			return partsOf(definition) ?? [];
+		});
 	}
-	const download = output?.['x-download'] as OperationFiles['download'];
-	return fields.size > 0 || download ? { fields, download } : undefined;
+	return describe?.(input, output);
 }

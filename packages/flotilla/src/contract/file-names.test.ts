@@ -19,12 +19,12 @@ test('a name keeps what is harmless', () => {
 		assert.equal(safeFileName(given), expected);
 });
 
-test('every name becomes one segment of a path, and fits into a header', () => {
+test('every name becomes one segment of a path, and fits into a header', async () => {
 	const unit = fc.oneof(
 		fc.constantFrom(...'./\\ "\r\n\0;%*\ud800', 'con', 'x'.repeat(99)),
 		fc.string({ unit: 'binary' }),
 	);
-	fc.assert(
+	await fc.assert(
 		fc.property(fc.array(unit), fc.string({ unit: 'binary' }), (units, type) => {
 			const name = safeFileName(units.join(''));
 			for (const path of [posix, win32]) assert.equal(path.basename(path.join('root', name)), name);

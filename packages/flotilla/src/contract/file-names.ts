@@ -1,7 +1,7 @@
 // The names and types of files come from strangers, and end up in headers, on disks and in browsers.
 import type { FileRules } from './file-fields.ts';
 
-export const binaryType = 'application/octet-stream';
+const binaryType = 'application/octet-stream';
 
 /** File systems take 255 bytes, and a browser may add a number. */
 const NAME_BYTES_MAX = 200;

@@ -1,5 +1,5 @@
 import type { StandardSchemaV1 } from '@standard-schema/spec';
-import { validationLimits } from './limits.ts';
+import { valuesBeforeCompiling } from './limits.ts';
 
 export type Validate = StandardSchemaV1['~standard']['validate'];
 
@@ -16,7 +16,7 @@ export function setSchemaCompiler(given: SchemaCompiler): void {
 /** Returns the validator of a schema. It compiles the schema once that has seen enough values to repay the effort. */
 export function validatorOf(schema: StandardSchemaV1): Validate {
 	let { validate } = schema['~standard'];
-	let left: number = validationLimits.valuesBeforeCompiling;
+	let left: number = valuesBeforeCompiling;
 	return (value) => {
 		if (left > 0 && compiler !== undefined) {
 			left = leftAfter(value, left);

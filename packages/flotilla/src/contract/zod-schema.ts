@@ -33,6 +33,8 @@ interface ZodDefinition {
 	readonly checks?: readonly ZodSchema[];
 	readonly check?: string;
 	readonly transform?: unknown;
+	/** See `DescribeFiles`. */
+	readonly '~files'?: unknown;
 }
 
 /**
@@ -77,7 +79,11 @@ function converts(root: unknown): boolean {
 }
 
 /** Whether `visit` returns the parts of a schema, and of each of those. */
-function everyPart(schema: unknown, visit: typeof partsOf, seen = new Set<unknown>()): boolean {
+export function everyPart(
+	schema: unknown,
+	visit: typeof partsOf,
+	seen: Set<unknown> = new Set(),
+): boolean {
 	if (seen.has(schema)) return true;
 	seen.add(schema);
 	const definition = (schema as ZodSchema)._zod?.def;
@@ -88,7 +94,7 @@ function everyPart(schema: unknown, visit: typeof partsOf, seen = new Set<unknow
 }
 
 /** The schemas that contribute to the result; `undefined` for a kind that may pass on its input. */
-function partsOf(definition: ZodDefinition): readonly unknown[] | undefined {
+export function partsOf(definition: ZodDefinition): readonly unknown[] | undefined {
 	switch (definition.type) {
 		case 'string':
 		case 'number':

@@ -5,7 +5,7 @@ import type { Disk } from './disk.ts';
 import type { FaultPoints } from './faults.ts';
 import type { LogSink } from './logs.ts';
 import type { Network } from './network.ts';
-import type { ObjectStore } from './object-store.ts';
+import type { ObjectStores } from './object-store.ts';
 import type { RandomSource } from './random.ts';
 import type { PlatformState } from './states.ts';
 
@@ -24,8 +24,8 @@ export interface Host {
 	readonly disk: Disk;
 	readonly databases: Databases;
 	readonly logs: LogSink;
-	/** Keeps the files of all buckets, whatever their settings say; absent on Node. */
-	readonly objects?: ObjectStore;
+	/** Keeps the files of buckets; absent on a host that cannot. */
+	readonly objects?: ObjectStores;
 	/**
 	 * Logs the reason and ends the process as failed, so that its supervisor starts it again. It may
 	 * return first: the caller must do no further work.

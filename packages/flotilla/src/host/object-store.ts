@@ -16,8 +16,8 @@ export interface ObjectPart {
 export interface ObjectStore {
 	/** Writes the next part, and returns the `progress` for the one after. The object is durable after its last part. */
 	write(path: string, part: ObjectPart): Promise<string>;
-	/** Reads `length` bytes, at least 1. Returns `undefined` if the object does not exist. */
-	read(path: string, offset: number, length: number): Promise<Uint8Array | undefined>;
+	/** Reads `length` bytes, at least 1, in chunks of any size. Returns `undefined` if the object does not exist. */
+	read(path: string, offset: number, length: number): Promise<readonly Uint8Array[] | undefined>;
 	/** Removes an object, complete or not. Does nothing if it is missing. */
 	remove(path: string): Promise<void>;
 	/** Returns a URL at which browsers get an object from the store itself, with these response headers. */
@@ -27,3 +27,26 @@ export interface ObjectStore {
 		expiresInMs: number,
 	): Promise<string>;
 }
+
+/** A bucket of S3, or of a compatible server. */
+export interface S3Options {
+	/** The bucket itself: `https://NAME.s3.REGION.amazonaws.com`, or `http://HOST:9000/NAME`. */
+	readonly url: string;
+	/** The same bucket as browsers reach it. With it, they download from there. */
+	readonly publicUrl?: string | undefined;
+	/** Default: the one in the URL, or `us-east-1`. */
+	readonly region?: string | undefined;
+	readonly accessKeyId: string;
+	readonly secretAccessKey: string;
+	readonly sessionToken?: string | undefined;
+}
+
+/** The object stores of a host: either one that serves all buckets whatever their settings say, as in a simulation, or real ones. */
+export type ObjectStores =
+	| { readonly fixed: ObjectStore }
+	| {
+			/** @param directory A path, or a `file:` URL. */
+			openDirectory(directory: string): Promise<ObjectStore>;
+			/** @param warn Called if the server is down. */
+			openS3(options: S3Options, warn: (error: string) => void): Promise<ObjectStore>;
+	  };

@@ -31,9 +31,10 @@ export function directoryStore(disk: Disk, directory: string): ObjectStore {
 		async read(object, offset, length) {
 			const file = await disk.open(join(root, object)).catch((error: Error) => {
 				if ((error.cause as { readonly code?: string } | undefined)?.code !== 'ENOENT') throw error;
+				return undefined;
 			});
 			try {
-				return await file?.read(offset, length);
+				return file && [await file.read(offset, length)];
 			} finally {
 				await file?.close();
 			}

@@ -35,12 +35,18 @@ export function nodeHost(options: NodeHostOptions = {}): Host {
 		endProcess(1);
 	};
 	const diskFailed = (error: FlotillaError): void => end('its disk failed', error);
+	const disk = new NodeDisk(diskFailed);
 	return {
 		clock,
 		random,
 		crypto: new NodeCryptography(),
 		network: networkOnDemand(),
-		disk: new NodeDisk(diskFailed),
+		disk,
+		objects: {
+			openDirectory: async (directory) =>
+				(await import('./directory-store.ts')).directoryStore(disk, directory),
+			openS3: async (options, warn) => (await import('./s3-store.ts')).openS3Store(options, warn),
+		},
 		databases: databasesOnDemand(clock, random, diskFailed),
 		logs,
 		end,

@@ -5,19 +5,7 @@ import { stringOf } from '../errors/error-text.ts';
 import { FlotillaError, isFlotillaError } from '../errors/flotilla-error.ts';
 import { backoffMs } from '../host/backoff.ts';
 import { formatLimits } from '../host/format-limits.ts';
-import type { ObjectPart, ObjectStore } from '../host/object-store.ts';
-
-export interface S3Options {
-	/** The bucket itself: `https://NAME.s3.REGION.amazonaws.com`, or `http://HOST:9000/NAME`. */
-	readonly url: string;
-	/** The same bucket as browsers reach it. With it, they download from there. */
-	readonly publicUrl?: string | undefined;
-	/** Default: the one in the URL, or `us-east-1`. */
-	readonly region?: string | undefined;
-	readonly accessKeyId: string;
-	readonly secretAccessKey: string;
-	readonly sessionToken?: string | undefined;
-}
+import type { ObjectPart, ObjectStore, S3Options } from '../host/object-store.ts';
 
 interface S3Request {
 	readonly method: string;
@@ -31,7 +19,7 @@ interface S3Request {
 interface S3Response {
 	readonly status: number;
 	readonly etag: string | undefined;
-	readonly body: Buffer;
+	readonly chunks: readonly Buffer[];
 }
 
 type Signer = typeof import('aws4fetch').AwsV4Signer;
@@ -110,12 +98,16 @@ class S3Store implements ObjectStore {
 		const completion = { method: 'POST', path, query: { uploadId }, body: list };
 		const response = await this.#send(completion);
 		// S3 sends the status before it knows the outcome.
-		if (!response.body.includes('<CompleteMultipartUploadResult'))
+		if (!textOf(response).includes('<CompleteMultipartUploadResult'))
 			throw rejected(completion, response);
 		return '';
 	}
 
-	async read(path: string, offset: number, length: number): Promise<Uint8Array | undefined> {
+	async read(
+		path: string,
+		offset: number,
+		length: number,
+	): Promise<readonly Uint8Array[] | undefined> {
 		const request = {
 			method: 'GET',
 			path,
@@ -124,7 +116,7 @@ class S3Store implements ObjectStore {
 		const response = await this.#send(request, 404);
 		if (response.status === 404) return undefined;
 		if (response.status !== 206 && offset > 0) throw rejected(request, response);
-		return response.body;
+		return response.chunks;
 	}
 
 	/** The parts of an incomplete upload are no object yet, but they take space. */
@@ -138,8 +130,9 @@ class S3Store implements ObjectStore {
 	async uploadsOf(path: string): Promise<readonly string[]> {
 		const request = { method: 'GET', path: '', query: { uploads: '', prefix: path } };
 		const response = await this.#send(request);
-		if (!response.body.includes('<ListMultipartUploadsResult')) throw rejected(request, response);
-		const uploads = response.body.toString().split('<Upload>');
+		if (!textOf(response).includes('<ListMultipartUploadsResult'))
+			throw rejected(request, response);
+		const uploads = textOf(response).split('<Upload>');
 		return uploads
 			.filter((one) => one.includes(`<Key>${path}</Key>`))
 			.flatMap((one) => textIn(one, 'UploadId') ?? []);
@@ -148,7 +141,7 @@ class S3Store implements ObjectStore {
 	async #begin(path: string): Promise<string> {
 		const request = { method: 'POST', path, query: { uploads: '' } };
 		const response = await this.#send(request);
-		const id = textIn(response.body.toString(), 'UploadId');
+		const id = textIn(textOf(response), 'UploadId');
 		if (id === undefined) throw rejected(request, response);
 		return id;
 	}
@@ -217,7 +210,7 @@ function exchange(url: string, { method, headers, body }: S3Request): Promise<S3
 				resolve({
 					status: response.statusCode ?? 0,
 					etag: response.headers.etag,
-					body: Buffer.concat(chunks),
+					chunks,
 				});
 			});
 		});
@@ -226,12 +219,17 @@ function exchange(url: string, { method, headers, body }: S3Request): Promise<S3
 	});
 }
 
+function textOf({ chunks }: S3Response): string {
+	return Buffer.concat(chunks).toString();
+}
+
 function textIn(xml: string, element: string): string | undefined {
 	return RegExp(`<${element}>([^<]+)</`).exec(xml)?.[1];
 }
 
-function rejected({ method, path }: S3Request, { status, body }: S3Response): FlotillaError {
-	const reason = `${status} ${textIn(body.toString('utf8', 0, 4_096), 'Code') ?? 'and an unexpected body'}`;
+function rejected({ method, path }: S3Request, response: S3Response): FlotillaError {
+	const { status } = response;
+	const reason = `${status} ${textIn(textOf(response), 'Code') ?? 'and an unexpected body'}`;
 	const message = `S3 has responded to ${method} /${path} with ${reason}.`;
 	return new FlotillaError('FLOTILLA_UNAVAILABLE', message, { details: { status, reason } });
 }

@@ -3,11 +3,12 @@ import type { Clock } from '../host/clock.ts';
 import type { ClientConnection } from './client-connection.ts';
 import { decodeError } from './error-body.ts';
 import { type Body, frameKind, malformed } from './frame.ts';
+import type { Encodable } from './frame-writer.ts';
 
 interface Request {
 	/** The name of the handler. */
 	readonly name: string;
-	readonly body: Body;
+	readonly body: Body | Encodable;
 	/** The service or group of the other instance, for errors. */
 	readonly of: string;
 	readonly clock: Clock;

@@ -79,7 +79,7 @@ export class HttpClient implements ExternalClient {
 		}
 		const isForm = (definitionOf(contract, operation).http as HttpBinding).form === 'preferred';
 		const body =
-			json !== undefined && isForm ? formOf(operation, JSON.parse(json)) : (json ?? null);
+			typeof json === 'string' && isForm ? formOf(operation, JSON.parse(json)) : (json ?? null);
 		const headers = await this.#endpoint.headersOf(request);
 		for (const [name, value] of ofFields) headers.set(name, value);
 		if (!headers.has('accept')) headers.set('accept', accept);

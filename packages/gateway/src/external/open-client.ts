@@ -71,6 +71,8 @@ function* problemsOf(
 		yield `'protocol' ${subject} must be 'http' or 'grpc'.`;
 	if (!(responseBytes >= 1)) yield `'responseBytes' ${subject} must be a number from 1.`;
 	for (const operation of contract.operations.values()) {
+		if (operation.files !== undefined)
+			yield `${operation.address} has a file, which only a service with a bucket can take or return.`;
 		if (protocol === 'http' && operation.http === undefined)
 			yield `${operation.address} has no route, so it cannot be called over HTTP.`;
 		if (!hasValidKey(contract, operation)) {

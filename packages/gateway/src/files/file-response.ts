@@ -1,6 +1,6 @@
 import { drained } from '@flotilla/http';
 import type { FileTransfers, StoredFile } from 'flotilla/internal';
-import { fileHeaders } from 'flotilla/internal/files';
+import { fileHeaders, fileTransferLimits } from 'flotilla/internal/files';
 import type { HandlerParts } from '../handler-parts.ts';
 import type { RequestContext, ResponseHeaders } from '../request-context.ts';
 import { namesTag } from '../responses/entity-tag.ts';
@@ -15,6 +15,7 @@ interface ServedFile {
 
 /** A client must read so much within `stallTimeoutMs`. */
 const WRITE_BYTES = 262_144;
+const FAST_READ_MS = 250;
 
 /** Responds with a file or a range of it (RFC 9110, section 14), as fast as the client reads. */
 export async function respondWithFile(
@@ -47,8 +48,30 @@ export async function respondWithFile(
 		}),
 	};
 	if (method === 'HEAD') return context.respond(200, headers);
-	const pieces = (parts.fleet.files as FileTransfers).read({ file, tenant, range });
+	const pieces = (parts.fleet.files as FileTransfers).read({
+		file,
+		tenant,
+		range,
+		nextReadBytes: pacedReads(context, parts),
+	});
 	await writePieces(context, parts, { pieces, status: range ? 206 : 200, headers });
+}
+
+/** Charges each read to the client. Only one that has taken the last read quickly gets a large one. */
+function pacedReads(
+	{ unsent }: RequestContext,
+	{ fleet }: HandlerParts,
+): (bytesMax: number) => number {
+	const { readBytes, fastReadBytes } = fileTransferLimits;
+	let lastMs = Number.NEGATIVE_INFINITY;
+	return (bytesMax) => {
+		const nowMs = fleet.host.clock.monotonicMs();
+		const sizes = nowMs - lastMs < FAST_READ_MS ? [fastReadBytes, readBytes] : [readBytes];
+		lastMs = nowMs;
+		const bytes = sizes.map((one) => Math.min(one, bytesMax)).find((one) => unsent.hold(one));
+		if (bytes === undefined) throw noRoomForResponse('none');
+		return bytes;
+	};
 }
 
 /** Returns the one range of a header, with the length 0 if the file has no such bytes. Others are ignored, as the RFC allows. */
@@ -73,13 +96,12 @@ async function writePieces(
 	{ fleet, limits }: HandlerParts,
 	{ pieces, status, headers }: FileResponse,
 ): Promise<void> {
-	const { response, unsent } = context;
+	const { response } = context;
 	const begin = (): void => {
 		if (!response.headersSent) context.writeHead(status, context.headerList(headers));
 	};
 	try {
 		for await (const piece of pieces) {
-			if (!unsent.hold(piece.length)) throw noRoomForResponse('none');
 			begin();
 			for (let at = 0; at < piece.length; at += WRITE_BYTES) {
 				if (response.write(piece.subarray(at, at + WRITE_BYTES))) continue;

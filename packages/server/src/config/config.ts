@@ -323,6 +323,8 @@ export interface LimitsConfig {
 	readonly grpcMessageBytes?: number | undefined;
 	/** Budget for the bodies of requests in flight. Beyond its share, the slowest requests of a client get 503. Must be an integer from 1024 to 4294967296. Default: `67108864`. Variable: `FLOTILLA_LIMITS_BODIES_BYTES`. */
 	readonly bodiesBytes?: number | undefined;
+	/** Budget for uploads of files, each of which holds up to 5 MiB. Beyond its share, a client gets 503. Must be an integer from 16777216 to 68719476736. Default: `268435456`. Variable: `FLOTILLA_LIMITS_UPLOADS_BYTES`. */
+	readonly uploadsBytes?: number | undefined;
 	/** Budget for responses that are being built or have not been read. Beyond its share, a client gets 503 instead of a large response. Must be an integer from 65536 to 68719476736. Default: `134217728`. Variable: `FLOTILLA_LIMITS_RESPONSES_BYTES`. */
 	readonly responsesBytes?: number | undefined;
 	/** Bytes of the request line and headers together; larger ones get 431. Must be an integer from 1024 to 131072. Default: `16384`. Variable: `FLOTILLA_LIMITS_HEADER_BYTES`. */

@@ -31,7 +31,7 @@ export class MemoryObjects {
 			async read(path, offset, length) {
 				await travel();
 				const bytes = objects.get(path)?.subarray(offset, offset + length);
-				return bytes && new Uint8Array(bytes);
+				return bytes && [new Uint8Array(bytes)];
 			},
 			remove: async (path) => {
 				await travel();

@@ -104,7 +104,7 @@ export class SimulatedHardware {
 		const clock = clockOf(kernel, process);
 		return {
 			clock,
-			objects: this.#objects.of(clock),
+			objects: { fixed: this.#objects.of(clock) },
 			random: process.random,
 			faults: {
 				...faultPointsOf(kernel, process, (...delivery) => this.aimedDelayMs(...delivery)),

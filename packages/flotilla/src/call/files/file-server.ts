@@ -1,5 +1,6 @@
 import type { FileRules } from '../../contract/file-fields.ts';
 import type { StoredFile } from '../../contract/file-values.ts';
+import type { Encodable } from '../../transport/frame-writer.ts';
 
 /** An object in the bucket of a service. `''` stands for no tenant. */
 export interface ObjectAddress {
@@ -29,7 +30,7 @@ export interface ByteRange {
 	readonly length: number;
 }
 
-/** What a signed URL allows. */
+/** The request that a signed URL allows. */
 export type Grant = { readonly tenant: string } & (
 	| { readonly method: 'GET'; readonly file: StoredFile; readonly inline: boolean }
 	| ({ readonly method: 'PUT'; readonly ticket: string; readonly name: string } & FileRules)
@@ -43,7 +44,7 @@ export interface FileServer {
 	readonly service: string;
 	write(request: PartRequest, bytes: Uint8Array): Promise<WrittenPart>;
 	/** @throws {FlotillaError} `FLOTILLA_FILE_GONE` */
-	read(request: ObjectAddress & ByteRange): Promise<Uint8Array>;
+	read(request: ObjectAddress & ByteRange): Promise<readonly Uint8Array[]>;
 	/** Deletes an upload that no call has got. */
 	discard(request: ObjectAddress): Promise<void>;
 	/** @throws {FlotillaError} `FLOTILLA_SIGNED_URL_INVALID`: the token is invalid or has expired. `FLOTILLA_FILE_GONE` */
@@ -66,8 +67,12 @@ export function isStoredFile(value: unknown): value is StoredFile {
 }
 
 /** A request is a line of JSON, followed by the bytes of a part. */
-export function encodeFileRequest(head: object, bytes: Uint8Array = new Uint8Array()): Uint8Array {
-	return Buffer.concat([Buffer.from(`${JSON.stringify(head)}\n`), bytes]);
+export function encodeFileRequest(head: object, bytes: Uint8Array = new Uint8Array()): Encodable {
+	const line = Buffer.from(`${JSON.stringify(head)}\n`);
+	return {
+		sizeBytes: line.length + bytes.length,
+		writeTo: (frame, at) => frame.set(bytes, at + line.copy(frame, at)),
+	};
 }
 
 /** Responds to the request of another instance. */
@@ -78,7 +83,10 @@ export async function serveFileRequest(
 	const end = body.indexOf(0x0a);
 	const { service, method, request } = JSON.parse(new TextDecoder().decode(body.subarray(0, end)));
 	const server = serverOf(service);
-	if (method === 'read') return server.read(request);
+	if (method === 'read') {
+		const chunks = await server.read(request);
+		return chunks.length === 1 ? (chunks[0] as Uint8Array) : Buffer.concat(chunks);
+	}
 	if (method === 'grantOf') return JSON.stringify(await server.grantOf(request));
 	if (method === 'discard') return server.discard(request).then(() => 'null');
 	if (method !== 'write') throw new TypeError(`Buckets have no method '${method}'.`);

@@ -22,6 +22,7 @@ import {
 	placeOfFile,
 	signedUrlPrefix,
 } from './file-server.ts';
+import { fileTransferLimits } from './limits.ts';
 import { fileStream, type ReadFile, readFile } from './read-file.ts';
 import { RemoteFileServers } from './remote-file-server.ts';
 import { fileTooLarge, type SentFile, sendFile } from './send-file.ts';
@@ -68,7 +69,14 @@ export class FileTransfers {
 
 	/** See `readFile`. */
 	read(read: ReadFile): AsyncGenerator<Uint8Array> {
-		return readFile(this.#serverOf(placeOfFile(read.file).service), read);
+		const server = this.#serverOf(placeOfFile(read.file).service);
+		// The transport copies a frame several times, so large ones cost more memory than they save time.
+		const bytesMax = this.#parts.local.includes(server) ? Infinity : fileTransferLimits.readBytes;
+		const { nextReadBytes: next } = read;
+		return readFile(server, {
+			...read,
+			nextReadBytes: next && ((rest) => next(Math.min(rest, bytesMax))),
+		});
 	}
 
 	/** Deletes uploads that no call has got. If that fails, they expire. */

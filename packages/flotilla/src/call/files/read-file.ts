@@ -7,18 +7,23 @@ export interface ReadFile {
 	readonly tenant: string | undefined;
 	/** Default: all of it. */
 	readonly range?: ByteRange | undefined;
+	/** Chooses the size of each read, up to `fastReadBytes` and its argument. It may throw. Default: `readBytes`. */
+	readonly nextReadBytes?: ((restBytes: number) => number) | undefined;
 }
 
 /** Reads a file piece by piece, no faster than its reader. */
-export async function* readFile(
-	server: FileServer,
-	{ file, tenant = '', range = { offset: 0, length: file.sizeBytes } }: ReadFile,
-): AsyncGenerator<Uint8Array> {
+export async function* readFile(server: FileServer, read: ReadFile): AsyncGenerator<Uint8Array> {
+	const { file, tenant = '', range = { offset: 0, length: file.sizeBytes } } = read;
 	const { id } = placeOfFile(file);
-	const { readBytes } = fileTransferLimits;
 	const end = range.offset + range.length;
-	for (let { offset } = range; offset < end; offset += readBytes)
-		yield await server.read({ tenant, id, offset, length: Math.min(readBytes, end - offset) });
+	for (let { offset } = range; offset < end;) {
+		const length = Math.min(
+			read.nextReadBytes?.(end - offset) ?? fileTransferLimits.readBytes,
+			end - offset,
+		);
+		yield* await server.read({ tenant, id, offset, length });
+		offset += length;
+	}
 }
 
 /** Like `readFile`. It fetches nothing before the first read. */

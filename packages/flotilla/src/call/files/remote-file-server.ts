@@ -2,6 +2,7 @@ import { FlotillaError, isFlotillaError } from '../../errors/flotilla-error.ts';
 import { backoffMs } from '../../host/backoff.ts';
 import type { Clock } from '../../host/clock.ts';
 import type { Peers } from '../../transport/discovery/peers.ts';
+import type { Encodable } from '../../transport/frame-writer.ts';
 import { isRetried } from '../retry.ts';
 import { encodeFileRequest, type FileServer, filesHandler } from './file-server.ts';
 import { fileTransferLimits } from './limits.ts';
@@ -24,7 +25,7 @@ export class RemoteFileServers {
 
 	of(service: string): FileServer {
 		const ask = async (method: string, request: object, bytes?: Uint8Array) => {
-			const body = () => encodeFileRequest({ service, method, request }, bytes);
+			const body = encodeFileRequest({ service, method, request }, bytes);
 			const response = await this.#request(service, body, bytes?.length ?? 0);
 			return JSON.parse(new TextDecoder().decode(response));
 		};
@@ -33,20 +34,21 @@ export class RemoteFileServers {
 			write: (request, bytes) => ask('write', request, bytes),
 			discard: (request) => ask('discard', request),
 			grantOf: (request) => ask('grantOf', request),
-			read: (request) =>
-				this.#request(
+			read: async (request) => [
+				await this.#request(
 					service,
-					() => encodeFileRequest({ service, method: 'read', request }),
+					encodeFileRequest({ service, method: 'read', request }),
 					request.length,
 				),
+			],
 		};
 	}
 
-	async #request(service: string, body: () => Uint8Array, bytes: number): Promise<Uint8Array> {
+	async #request(service: string, body: Encodable, bytes: number): Promise<Uint8Array> {
 		for (let attempts = 1; ; attempts++) {
 			await this.#enter(bytes);
 			try {
-				return await this.#peers.request({ service }, filesHandler, body());
+				return await this.#peers.request({ service }, filesHandler, body);
 			} catch (cause) {
 				if (!isFlotillaError(cause) || !isRetried(cause.code)) throw cause;
 				// Whatever has become of the part, no command has run.

@@ -4,6 +4,7 @@ import { safeFileName, safeFileType } from '../../contract/file-names.ts';
 import type { StoredFile } from '../../contract/file-values.ts';
 import type { Reader, Writer } from '../../database/session/session.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
+import type { Host } from '../../host/host.ts';
 import { bucketLimits } from './limits.ts';
 
 /** The service and the tenant whose files a statement sees. */
@@ -26,6 +27,11 @@ export function fileOf(
 	{ id, ...rest }: Omit<StoredFile, '~object'> & { readonly id: string },
 ): StoredFile {
 	return { ...rest, '~object': `${service}/${id}` };
+}
+
+/** By the wall clock. The expiry clock may lag behind that of another instance, whose sweep would then come too early. */
+export function dueIn({ clock }: Host, delayMs: number): number {
+	return Math.floor(clock.wallMs()) + delayMs;
 }
 
 export function fileGone(why: string): FlotillaError {

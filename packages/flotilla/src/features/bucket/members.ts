@@ -14,7 +14,7 @@ import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { rejectUnknownOptions } from '../../errors/unknown-options.ts';
 import { callingContext } from '../../work/calling-context.ts';
 import type { Bucket, BucketTransaction } from './bucket.ts';
-import { deleteFile, keepFile, keptFile, type Owner, uploadedFile } from './file-rows.ts';
+import { deleteFile, dueIn, keepFile, keptFile, type Owner, uploadedFile } from './file-rows.ts';
 import { bucketLimits } from './limits.ts';
 import type { ServiceBucket, ServiceBucketParts } from './service-bucket.ts';
 import type { Claims } from './url-tokens.ts';
@@ -98,12 +98,12 @@ export function bucketMember(objects: ServiceBucket, parts: ServiceBucketParts):
 
 /** Implements `t.bucket`. */
 export function transactionMember(
-	{ service, unit }: ServiceBucketParts,
+	{ service, host }: ServiceBucketParts,
 	t: Writer,
 ): BucketTransaction {
 	const owner = (): Owner => ({ service, tenant: currentTenant() ?? '' });
 	const remove = (key: string) =>
-		deleteFile(t, owner(), key, unit.expiry.nowMs() + bucketLimits.deletedFileMs);
+		deleteFile(t, owner(), key, dueIn(host, bucketLimits.deletedFileMs));
 	return {
 		get: (key) => keptFile(t, owner(), key),
 		put: (key, file) => keepFile(t, owner(), { key, file }, () => remove(key)),

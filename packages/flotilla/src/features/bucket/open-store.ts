@@ -1,7 +1,6 @@
 import * as z from 'zod';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { ObjectStore } from '../../host/object-store.ts';
-import { directoryStore } from '../../node/directory-store.ts';
 import type { FeatureParts } from '../../service/feature.ts';
 
 const isPlain = (url: string): boolean => !/[?#]|^\w+:\/\/[^/]*@/.test(url);
@@ -32,29 +31,34 @@ export const BucketSettings: z.ZodType<
 
 /** @throws {FlotillaError} `FLOTILLA_CONFIGURATION` */
 export async function openStore(parts: FeatureParts): Promise<ObjectStore> {
-	const { host, directory, units, telemetry } = parts;
-	if (host.objects !== undefined) return host.objects;
+	const {
+		host: { objects },
+		directory,
+		units,
+		telemetry,
+	} = parts;
+	if (objects === undefined) reject('This host cannot keep the files of a bucket.');
+	if ('fixed' in objects) return objects.fixed;
 	const settings = parts.settings as z.infer<typeof BucketSettings>;
 	const { url, accessKeyId, secretAccessKey } = settings;
 	if (url !== undefined && /^http/i.test(url)) {
 		if (!accessKeyId || !secretAccessKey)
 			reject('S3 needs BUCKET_ACCESS_KEY_ID and BUCKET_SECRET_ACCESS_KEY.');
-		const { openS3Store } = await import('../../node/s3-store.ts');
-		return openS3Store({ ...settings, url, accessKeyId, secretAccessKey }, (error) =>
+		return objects.openS3({ ...settings, url, accessKeyId, secretAccessKey }, (error) =>
 			telemetry.log('warn', 'a bucket is unavailable', { error }),
 		);
 	}
 	const stray = Object.keys(settings).find((name) => name !== 'url');
 	if (stray !== undefined)
 		reject(`The setting '${stray}' of the bucket is for S3, but BUCKET_URL names no S3 bucket.`);
-	if (url !== undefined) return directoryStore(host.disk, url);
+	if (url !== undefined) return objects.openDirectory(url);
 	const [shared] = units.entries().find(([, { database }]) => database.kind !== 'embedded') ?? [];
 	if (shared !== undefined) {
 		reject(
 			`The instances of '${shared}' share a database, so they must share its bucket too. Set BUCKET_URL to an S3 bucket, or to a directory that all of them see, such as file:///srv/files.`,
 		);
 	}
-	return directoryStore(host.disk, `${directory}/bucket`);
+	return objects.openDirectory(`${directory}/bucket`);
 }
 
 function reject(message: string): never {

@@ -17,7 +17,7 @@ import type { Host } from '../../host/host.ts';
 import type { ObjectStore } from '../../host/object-store.ts';
 import type { Telemetry } from '../../telemetry/telemetry.ts';
 import type { UnitOfWork } from '../../work/unit-of-work.ts';
-import { fileGone, fileOf } from './file-rows.ts';
+import { dueIn, fileGone, fileOf } from './file-rows.ts';
 import { bucketLimits } from './limits.ts';
 import { UrlTokens } from './url-tokens.ts';
 
@@ -88,13 +88,13 @@ export class ServiceBucket implements FileServer {
 		});
 	}
 
-	read(request: ObjectAddress & ByteRange): Promise<Uint8Array> {
+	read(request: ObjectAddress & ByteRange): Promise<readonly Uint8Array[]> {
 		return this.apart(async () => {
 			const { offset, length } = request;
-			if (!(offset >= 0 && length >= 1 && length <= fileTransferLimits.readBytes))
+			if (!(offset >= 0 && length >= 1 && length <= fileTransferLimits.fastReadBytes))
 				throw new TypeError(`A bucket cannot read ${length} bytes at ${offset}.`);
-			const bytes = await this.#parts.store().read(this.pathOf(request), offset, length);
-			if (bytes?.length === length) return bytes;
+			const chunks = await this.#parts.store().read(this.pathOf(request), offset, length);
+			if (chunks?.reduce((sum, chunk) => sum + chunk.length, 0) === length) return chunks;
 			throw fileGone(`The bucket of '${this.service}' does not have the bytes of the file.`);
 		});
 	}
@@ -148,8 +148,8 @@ export class ServiceBucket implements FileServer {
 	}
 
 	async #begin(id: string, { tenant, ticket }: PartRequest): Promise<void> {
-		const { database, expiry } = this.#parts.unit;
-		const dueMs = expiry.nowMs() + bucketLimits.stalledUploadMs;
+		const { database } = this.#parts.unit;
+		const dueMs = dueIn(this.#parts.host, bucketLimits.stalledUploadMs);
 		const insert = sql`
 			insert into flotilla_files (id, tenant, state, due_ms, ticket)
 			values (${id}, ${tenant}, 'writing', ${dueMs}, ${ticket ?? null})`;
@@ -171,7 +171,7 @@ export class ServiceBucket implements FileServer {
 
 	/** An upload is complete already if its last part is retried. */
 	#renew({ tenant, id }: ObjectAddress): Promise<boolean> {
-		const dueMs = this.#parts.unit.expiry.nowMs() + bucketLimits.stalledUploadMs;
+		const dueMs = dueIn(this.#parts.host, bucketLimits.stalledUploadMs);
 		return this.#change(sql`
 			update flotilla_files set due_ms = ${dueMs}
 			where id = ${id} and tenant = ${tenant} and state in ('writing', 'uploaded')`).then(
@@ -184,7 +184,7 @@ export class ServiceBucket implements FileServer {
 		last: NonNullable<PartRequest['last']>,
 		sizeBytes: number,
 	): Promise<void> {
-		const dueMs = this.#parts.unit.expiry.nowMs() + bucketLimits.unkeptUploadMs;
+		const dueMs = dueIn(this.#parts.host, bucketLimits.unkeptUploadMs);
 		const isAlive = await this.#change(sql`
 			update flotilla_files
 			set state = 'uploaded', due_ms = ${dueMs}, name = ${last.name}, type = ${last.type},
@@ -196,7 +196,7 @@ export class ServiceBucket implements FileServer {
 
 	/** A sweep may have passed an upload while one of its parts was being written, so that part needs a row again. */
 	async #bury({ tenant, id }: ObjectAddress): Promise<false> {
-		const dueMs = this.#parts.unit.expiry.nowMs() + bucketLimits.deletedFileMs;
+		const dueMs = dueIn(this.#parts.host, bucketLimits.deletedFileMs);
 		await this.#change(sql`
 			insert into flotilla_files (id, tenant, state, due_ms) values (${id}, ${tenant}, 'deleted', ${dueMs})
 			on conflict (id) do update set due_ms = excluded.due_ms where flotilla_files.state = 'deleted'`);

@@ -10,6 +10,7 @@ import { ask } from '../ask.ts';
 import type { ClientConnection } from '../client-connection.ts';
 import { decodeError } from '../error-body.ts';
 import { type Body, frameKind } from '../frame.ts';
+import type { Encodable } from '../frame-writer.ts';
 import {
 	checkHandlerName,
 	handleRequest,
@@ -199,7 +200,7 @@ export class Peers {
 	 *   `FLOTILLA_CONNECTION_LOST` when no response arrives within the limit `peerTimeoutMs`, although the handler may
 	 *   have run.
 	 */
-	async request(to: PeerAddress, name: string, body: Body): Promise<Uint8Array> {
+	async request(to: PeerAddress, name: string, body: Body | Encodable): Promise<Uint8Array> {
 		checkHandlerName(name);
 		if (this.#isHere(to)) return new Promise((...settle) => this.#askHere(name, body, ...settle));
 		const {
@@ -295,7 +296,7 @@ export class Peers {
 	/** Sends a request to this instance itself. Its handler and its caller notice no difference. */
 	#askHere(
 		name: string,
-		body: Body,
+		body: Body | Encodable,
 		resolve: (response: Uint8Array) => void = () => {},
 		reject: (error: FlotillaError) => void = () => {},
 	): void {
@@ -328,6 +329,10 @@ export class Peers {
 	}
 }
 
-function copyOf(body: Body): Uint8Array {
-	return typeof body === 'string' ? new TextEncoder().encode(body) : new Uint8Array(body);
+function copyOf(body: Body | Encodable): Uint8Array {
+	if (typeof body === 'string') return new TextEncoder().encode(body);
+	if (!('writeTo' in body)) return new Uint8Array(body);
+	const copy = new Uint8Array(body.sizeBytes);
+	body.writeTo(Buffer.from(copy.buffer), 0);
+	return copy;
 }

@@ -1,8 +1,9 @@
 import * as z from 'zod';
+import type { FileRules } from '../contract/file-fields.ts';
+import { acceptsType, checkFileRules } from '../contract/file-names.ts';
+import type { Download, StoredFile, TextFile } from '../contract/file-values.ts';
 import { rejectUnknownOptions } from '../errors/unknown-options.ts';
-import type { FileRules } from './file-fields.ts';
-import { acceptsType, checkFileRules } from './file-names.ts';
-import type { Download, StoredFile, TextFile } from './file-values.ts';
+import { describeFiles } from './files.ts';
 
 const shape = {
 	name: z.string(),
@@ -30,7 +31,7 @@ export function file(rules: FileRules): z.ZodType<StoredFile, Blob | TextFile | 
 		sizeBytes: shape.sizeBytes.max(maxBytes),
 	};
 	// Clients replace the other forms before a call is validated.
-	return z.object(fields).meta({ 'x-file': { maxBytes, ...(types && { types }) } });
+	return marked(z.object(fields)).meta({ 'x-file': { maxBytes, ...(types && { types }) } });
 }
 
 /**
@@ -44,5 +45,13 @@ export function download(
 ): z.ZodType<Download, StoredFile> {
 	rejectUnknownOptions('download()', options, { inline: true });
 	// Clients replace the result after it is validated.
-	return z.object(shape).meta({ 'x-download': { inline: options.inline === true } }) as never;
+	return marked(z.object(shape)).meta({
+		'x-download': { inline: options.inline === true },
+	}) as never;
+}
+
+/** Every schema that zod derives from this one shares its definition. */
+function marked<S extends z.ZodObject>(schema: S): S {
+	Object.assign(schema._zod.def, { '~files': describeFiles });
+	return schema;
 }

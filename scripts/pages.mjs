@@ -10,7 +10,7 @@
 //
 //   src/page/index.html      the entry. It names scripts and styles by relative paths and has none in
 //                            attributes, which the Content-Security-Policy of the gateway rejects
-//   src/page/**/*.tsx, *.ts  Preact and signals, which stand in devDependencies, as they are bundled
+//   src/page/**/*.tsx, *.ts  on the `jsxImportSource` of tsconfig.page.json, which stands in devDependencies, as it is bundled
 //   src/page/**/*.test.ts    run by Node, so they import no `.tsx`; tests/features/browser has the others
 //   src/index.ts             `export const directory: URL = new URL('../dist/page/', import.meta.url)`
 //   package.json             "files" without hidden ones: "!dist/**/.*"
@@ -36,7 +36,9 @@ const { values, positionals } = parseArgs({
 });
 
 function chosen() {
-	const entries = globSync('{packages,examples/*}/*/src/page/index.html', { cwd: root }).sort();
+	const entries = globSync('{packages,examples,examples/*}/*/src/page/index.html', {
+		cwd: root,
+	}).sort();
 	const directories = entries.map((entry) => join(entry, '../../..'));
 	const found = directories.filter(
 		(directory) => positionals.length === 0 || positionals.some((word) => directory.includes(word)),

@@ -6,6 +6,10 @@ import { isFresh, writeStamp } from './freshness.mjs';
 /** Paths that a page may ask the gateway for. */
 const OF_THE_GATEWAY = '^/(?:v\\d+/|openapi\\.json$|graphql$|health/|metrics$)';
 
+const jsxSourceOf = (workspace) =>
+	JSON.parse(readFileSync(join(workspace, 'tsconfig.page.json'), 'utf8')).compilerOptions
+		.jsxImportSource;
+
 const settingsOf = (root, directory) => ({
 	root: join(root, directory, 'src/page'),
 	configFile: false,
@@ -16,7 +20,7 @@ const settingsOf = (root, directory) => ({
 	base: './',
 	// Workspaces are taken from their sources: dist need not be built.
 	resolve: { conditions: ['flotilla-src', ...defaultClientConditions] },
-	oxc: { jsx: { runtime: 'automatic', importSource: 'preact' } },
+	oxc: { jsx: { runtime: 'automatic', importSource: jsxSourceOf(join(root, directory)) } },
 });
 
 /** Bundles a page. Commands that do this at the same time leave one whole bundle. */
@@ -54,6 +58,8 @@ export async function buildPage(root, directory) {
 				assetsInlineLimit: 0,
 				modulePreload: { polyfill: false },
 				reportCompressedSize: false,
+				// React's libraries mark their modules with 'use client', which means nothing to a page.
+				rolldownOptions: { checks: { moduleLevelDirective: false } },
 			},
 		});
 		rejectExternal(join(fresh, 'index.html'));

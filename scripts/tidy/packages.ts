@@ -14,7 +14,7 @@ const ROWS: readonly RegExp[] = [
 	/^packages\/simulator$/,
 	/^packages\/cli$/,
 	/^packages\/create$/,
-	/^examples\/(?:events|plain-shop|vouchers|shop\/contracts)$/,
+	/^examples\/(?:events|plain-shop|saas|vouchers|shop\/contracts)$/,
 	/^examples\/shop\/(?!app$).+$/,
 	/^examples\/shop\/app$/,
 	/^benchmarks$/,
@@ -30,7 +30,7 @@ const rowOf = (directory: string): number => ROWS.findIndex((row) => row.test(di
 const COMMANDS = rowOf('packages/cli');
 
 const TYPE_CHECKED =
-	/^(?:scripts|tests|packages\/cli\/templates)\/|^(?:benchmarks|(?:packages|examples)\/.+?)\/src\/|^examples\/plain-shop\//;
+	/^(?:scripts|tests|packages\/cli\/templates)\/|^(?:benchmarks|(?:packages|examples)\/.+?)\/src\/|^examples\/(?:plain-shop|saas)\//;
 
 /** The compiler and the test run find every source. */
 export function checkPlaces({ paths }: Repository): Finding[] {

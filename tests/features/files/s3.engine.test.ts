@@ -1,64 +1,21 @@
 import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { globSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { postgres } from '@flotilla/postgres';
-import { AwsClient } from 'aws4fetch';
-import { freePorts } from '../../../benchmarks/src/load/ports.ts';
-import { eventually } from '../../../examples/shop/app/src/testing-shop.ts';
 import { newPlace } from '../../upgrades/released/frozen-data.ts';
 import { checkOffice } from './checks.ts';
 import { checkKill, checkMemory } from './process-checks.ts';
+import { withoutServers as skip, startMinio } from './testing-minio.ts';
 import { openOffice, outcomeOf } from './testing-office.ts';
 
-const { FLOTILLA_MINIO: minio = '', FLOTILLA_POSTGRES_URL, FLOTILLA_FULL } = process.env;
-const skip = !(minio && FLOTILLA_POSTGRES_URL) && 'needs the engines minio and postgres';
-const keys = { accessKeyId: 'flotilla', secretAccessKey: 'the-secret-of-this-test' };
+const { FLOTILLA_FULL } = process.env;
 
 test('a bucket in S3, with PostgreSQL', { skip }, async (t) => {
 	await using opened = new AsyncDisposableStack();
 	const { directory } = await newPlace(opened, 'sqlite');
 	const newDatabase = async () => (await newPlace(opened, 'postgres')).url ?? '';
-	const [port] = await freePorts(1);
-	const data = join(directory, 'minio');
-	const server = spawn(
-		minio,
-		[
-			'server',
-			data,
-			'--quiet',
-			'--address',
-			`127.0.0.1:${port}`,
-			'--certs-dir',
-			join(directory, 'certs'),
-		],
-		{
-			env: {
-				MINIO_ROOT_USER: keys.accessKeyId,
-				MINIO_ROOT_PASSWORD: keys.secretAccessKey,
-				MINIO_BROWSER: 'off',
-				MINIO_UPDATE: 'off',
-				HOME: directory,
-			},
-			stdio: 'ignore',
-		},
-	);
-	const exited = once(server, 'exit');
-	const stop = async () => {
-		server.kill('SIGKILL');
-		await exited;
-	};
-	opened.defer(stop);
-	const s3 = new AwsClient({ ...keys, service: 's3', retries: 0 });
-	const newBucket = async (name: string) => {
-		const url = `http://127.0.0.1:${port}/${name}`;
-		await eventually(async () =>
-			assert.equal(await outcomeOf(s3.fetch(url, { method: 'PUT' })), '200'),
-		);
-		return { url, ...keys };
-	};
+	const { s3, data, stop, newBucket } = await startMinio(opened, directory);
 	const bucket = await newBucket('files');
 
 	await t.test('two instances behind a gateway', async (t) => {

@@ -37,6 +37,7 @@ async function create(page: Page, name: string): Promise<string> {
 	await page.getByRole('button', { name: 'Create' }).click();
 	const chosen = page.locator('option:checked', { hasText: name });
 	await chosen.waitFor({ state: 'attached' });
+	await page.getByRole('article', { name: 'welcome.txt' }).waitFor();
 	return String(await chosen.getAttribute('value'));
 }
 

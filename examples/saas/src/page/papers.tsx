@@ -1,7 +1,7 @@
 import { useApi, useLive } from '@flotilla/react';
 import { Webhooks } from '@flotilla/webhooks/contract';
 import { useMutation, useQuery, useQueryClient } from '@tanstack/react-query';
-import type { ReactNode } from 'react';
+import { type ReactNode, useState } from 'react';
 import { Papers as Contract, type Piece } from '../papers-contract.ts';
 
 export function Papers(): ReactNode {
@@ -12,6 +12,10 @@ export function Papers(): ReactNode {
 		...papers.upload.mutationOptions(),
 		onSuccess: () => list.refetch(),
 	});
+	// A browser has six connections to a server with HTTP/1.1, so only one review is open.
+	const [chosen, choose] = useState<string>();
+	const waiting = list.data?.papers.filter(({ summary }) => summary === null) ?? [];
+	const open = waiting.find(({ id }) => id === chosen) ?? waiting[0];
 	return (
 		<>
 			<h2>Papers for review</h2>
@@ -27,7 +31,13 @@ export function Papers(): ReactNode {
 			{list.data?.papers.map(({ id, name, summary }) => (
 				<article key={id} aria-label={name}>
 					<h3>{name}</h3>
-					{summary === null ? <Review id={id} /> : <p>Published: {summary}</p>}
+					{summary !== null && <p>Published: {summary}</p>}
+					{id === open?.id && <Review id={id} />}
+					{summary === null && id !== open?.id && (
+						<button type="button" onClick={() => choose(id)}>
+							Show the review
+						</button>
+					)}
 				</article>
 			))}
 		</>

@@ -33,6 +33,7 @@ const WITHOUT_INTERFACE = new Set([
 	'flotilla/internal/commands',
 	'flotilla/internal/replication',
 	'flotilla/internal/run',
+	'flotilla/internal/files',
 	'flotilla/internal/shards',
 	'flotilla/internal/sql',
 ]);

@@ -274,6 +274,24 @@ test('an upload outlasts `requestTimeoutMs` while it makes progress', async () =
 	assert.equal(await steady.status, 200);
 });
 
+test('a client cannot hold more than its share of `uploadsBytes`', async () => {
+	await using opened = await openOffice({ gateway: { limits: { uploadsBytes: 16_777_216 } } });
+	const headers = { ...multipart, authorization: 'Bearer acme' };
+	const held = ['a', 'b'].map((id) =>
+		request(`${opened.url}/v1/documents/${id}`, { method: 'PUT', headers }).on('error', () => {}),
+	);
+	for (const upload of held) upload.write(head() + 'x'.repeat(6_000_000));
+	await eventually(async () => assert.equal(opened.objects().length, 2));
+	const save = (bytes: number) =>
+		opened.outer('acme').save({ id: 'b', content: png('x'.repeat(bytes)) });
+	await assert.rejects(save(6_000_000), { code: 'FLOTILLA_OVERLOADED' });
+	await save(1_000);
+	for (const upload of held) {
+		const [response] = await once(upload.end('\r\n--b--'), 'response');
+		assert.equal(response.resume().statusCode, 200);
+	}
+});
+
 async function started(whole: App, options: Partial<RunOptions> = {}) {
 	await using opened = new AsyncDisposableStack();
 	const { path } = opened.use(mkdtempDisposableSync(join(tmpdir(), 'flotilla-files-')));

@@ -22,7 +22,7 @@ function beginUpload(url: string, id: string) {
 	return request(`${url}/v1/documents/${id}`, { method: 'PUT', headers });
 }
 
-export async function upload(url: string, id: string, megabytes: number): Promise<IncomingMessage> {
+async function upload(url: string, id: string, megabytes: number): Promise<IncomingMessage> {
 	const sending = beginUpload(url, id);
 	const parts = [HEAD, ...Array(megabytes).fill(MEGABYTE), '\r\n--b--'];
 	const [[response]] = await Promise.all([once(sending, 'response'), pipeline(parts, sending)]);
@@ -30,7 +30,7 @@ export async function upload(url: string, id: string, megabytes: number): Promis
 	return response;
 }
 
-export async function downloadedBytes(url: string, id: string): Promise<number> {
+async function downloadedBytes(url: string, id: string): Promise<number> {
 	const [response] = await once(
 		request(`${url}/v1/documents/${id}`, { headers: { authorization } }).end(),
 		'response',
@@ -80,7 +80,7 @@ export async function checkKill(
 
 /** Sends a file through a gateway to a service in another process, and back. */
 export async function checkMemory(t: TestContext, options: ProcessOptions): Promise<void> {
-	const megabytes = process.env.FLOTILLA_FULL ? 1_000 : 150;
+	const megabytes = 1_000;
 	await using service = await startProcess({ ...options, role: 'service' });
 	const dataDir = `${options.dataDir}-gateway`;
 	await using gateway = await startProcess({ dataDir, role: 'gateway', service: service.address });

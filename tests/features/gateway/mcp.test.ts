@@ -1,4 +1,4 @@
-// What only MCP has. protocols.test.ts has the behaviours of all protocols, and several gateways behind a balancer.
+// The behaviours that only MCP has. protocols.test.ts has the behaviours of all protocols, and several gateways behind a balancer.
 import assert from 'node:assert/strict';
 import { mkdtempDisposable } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -7,6 +7,7 @@ import { after, describe, test } from 'node:test';
 import { findRoute, type GatewayOptions, gateway, route, type Verifier } from '@flotilla/gateway';
 import { discoverOAuthProtectedResourceMetadata } from '@modelcontextprotocol/client';
 import { app, contract, service, stream } from 'flotilla';
+import { download } from 'flotilla/files';
 import { run, staticRegistry } from 'flotilla/run';
 import { z } from 'zod';
 import { connectMcp, revisions, textOf } from './testing-mcp.ts';
@@ -66,6 +67,7 @@ const Odd = contract('odd', {
 	queries: {
 		internal: {},
 		watch: { output: stream(Text), ...open },
+		fetch: { output: download(), ...open },
 		both: open,
 	},
 	commands: {
@@ -338,6 +340,7 @@ test('an operation that cannot be a tool is rejected at the start, with the reas
 		[['odd.nope'], /'odd.nope' in mcp.operations does not exist/],
 		[['odd.internal'], /it is internal/],
 		[['odd.watch'], /streams its result/],
+		[['odd.fetch'], /it has files/],
 		[['odd.mint'], /secret field 'token'/],
 		[['odd.renew'], /'token' is a cookie/],
 		[['odd.both'], /Write 'odd@1\/both' or 'odd@2\/both'/],

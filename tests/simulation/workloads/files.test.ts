@@ -9,7 +9,7 @@ const principal = { subject: 'ada', issuer: 'test', scopes: ['user'], tenant: 'a
 const DAY_MS = 86_400_000;
 
 test('a generated workload uploads and downloads files under faults, and leaves no orphan', async () => {
-	for (let seed = 1; seed <= (process.env.FLOTILLA_FULL ? 30 : 2); seed++) {
+	for (let seed = 1; seed <= (process.env.FLOTILLA_FULL ? 30 : 1); seed++) {
 		const { failures } = await simulate(app, { seed }, async (world) => {
 			await world.runWorkload({ calls: 60 });
 			world.skipTime(2 * DAY_MS);

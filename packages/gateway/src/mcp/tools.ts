@@ -52,9 +52,10 @@ function operationNamed(wanted: string, all: readonly Operation[]): Operation {
 	);
 }
 
-function obstacleOf({ auth, streaming, secret, http }: Operation): string | undefined {
+function obstacleOf({ auth, streaming, files, secret, http }: Operation): string | undefined {
 	if (auth === undefined) return 'it is internal, because it has no auth';
 	if (streaming) return 'it streams its result, and a tool has one result';
+	if (files !== undefined) return 'it has files, which only REST carries';
 	if (secret.length > 0) return `a model would read its secret field '${secret[0]}'`;
 	const headers = [...(http?.responseHeaderNames ?? [])];
 	const cookie =

@@ -92,9 +92,7 @@ export class FrameReader {
 		const needed = this.#restBytes + bytes.length;
 		if (needed > this.#rest.length) {
 			const roomy = Math.min(wanted ?? firstBytes, Math.max(needed, this.#rest.length * 2, 64));
-			const grown = new Uint8Array(Math.max(needed, roomy));
-			grown.set(this.#rest.subarray(0, this.#restBytes));
-			this.#rest = grown;
+			this.#rest = grown(this.#rest, Math.max(needed, roomy));
 		}
 		this.#rest.set(bytes, this.#restBytes);
 		this.#restBytes = needed;
@@ -116,6 +114,15 @@ export class FrameReader {
 		const body = bytes.subarray(at + headBytes, at + sizeBytes);
 		take(kind as FrameKind, readUint32(bytes, at + lengthBytes + 1), body);
 	}
+}
+
+/** Frees a large buffer at once: the parts of a file would leave garbage faster than it is collected. */
+function grown(bytes: Uint8Array, sizeBytes: number): Uint8Array {
+	if (bytes.length >= 32_768)
+		return new Uint8Array((bytes.buffer as ArrayBuffer).transferToFixedLength(sizeBytes));
+	const larger = new Uint8Array(sizeBytes);
+	larger.set(bytes);
+	return larger;
 }
 
 /**

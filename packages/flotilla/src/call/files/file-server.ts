@@ -91,5 +91,9 @@ export async function serveFileRequest(
 	if (method === 'discard') return server.discard(request).then(() => 'null');
 	if (method !== 'write') throw new TypeError(`Buckets have no method '${method}'.`);
 	// The body is a view, which is valid only until the first await.
-	return JSON.stringify(await server.write(request, Buffer.from(body.subarray(end + 1))));
+	const bytes = new Uint8Array(body.subarray(end + 1));
+	const written = await server.write(request, bytes);
+	// Frees the copy, which has lived too long for a minor collection.
+	bytes.buffer.transfer(0);
+	return JSON.stringify(written);
 }

@@ -1,4 +1,5 @@
 import { openApiDocument } from 'flotilla/internal';
+import type { Verifier } from './credentials/verifier.ts';
 import type { HandlerParts } from './handler-parts.ts';
 import type { RequestContext, ResponseHeaders } from './request-context.ts';
 import { errorSchemaOf } from './responses/error-format.ts';
@@ -22,25 +23,20 @@ export const ownPaths: readonly string[] = ['/openapi.json', '/health/live', '/h
 /** Adds the gateway's own routes: its OpenAPI document and health. */
 export function addOwnRoutes(
 	table: RouteTable<Serve>,
-	options: HandlerParts & ApiTitles,
+	options: HandlerParts & ApiTitles & { readonly verify: Verifier | undefined },
 	servesGraphql: boolean,
 ): void {
 	const { fleet, title, version, description, isClosing } = options;
 	const contracts = transformedContracts(fleet.contracts, options.transforms);
 	const errorSchema = errorSchemaOf(options.errors.given);
 	let document: string | undefined;
-	const describe = (): string =>
-		JSON.stringify({
-			...openApiDocument({
-				title,
-				version,
-				contracts,
-				errorSchema,
-				...(description !== undefined && { description }),
-			}),
-			// The page at /docs looks for it.
-			...(servesGraphql && { 'x-graphql': graphqlPath }),
-		});
+	const describe = (): string => {
+		const about = { title, version, ...(description !== undefined && { description }) };
+		const api = openApiDocument({ ...about, contracts, errorSchema });
+		if (options.verify?.organizations !== undefined) addOrganization(api.paths as Paths);
+		// The page at /docs looks for it.
+		return JSON.stringify({ ...api, ...(servesGraphql && { 'x-graphql': graphqlPath }) });
+	};
 	const own = (path: string, serve: (context: RequestContext) => Promise<void> | void): void => {
 		table.add(['GET'], path, (context) => {
 			context.route = path;
@@ -59,6 +55,22 @@ export function addOwnRoutes(
 		// The parts name databases and services, so only the operations port shows them.
 		context.respond(ready ? 200 : 503, jsonHeaders(), JSON.stringify({ ready }));
 	});
+}
+
+type Paths = Record<string, Record<string, { security?: unknown[]; parameters?: unknown[] }>>;
+
+/** Lets generated clients name an organization in each operation that needs credentials. */
+function addOrganization(paths: Paths): void {
+	const description = 'The organization for which the call is made, percent-encoded.';
+	const header = {
+		name: 'Flotilla-Organization',
+		in: 'header',
+		description,
+		schema: { type: 'string' },
+	};
+	for (const operation of Object.values(paths).flatMap((methods) => Object.values(methods)))
+		if (operation.security?.length)
+			operation.parameters = [...(operation.parameters ?? []), header];
 }
 
 function jsonHeaders(): ResponseHeaders {

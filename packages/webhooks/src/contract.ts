@@ -17,7 +17,8 @@ const url = z.url().max(webhookLimits.urlLength);
 const types = z
 	.array(type)
 	.max(webhookLimits.typesPerEndpoint)
-	.describe('The types of the messages that the endpoint gets. An empty list means all.');
+	.nullable()
+	.describe('The types of the messages that the endpoint gets; `null` for all.');
 // The last character before the padding has unused bits, which the library requires to be zero.
 const secret = z
 	.string()
@@ -139,7 +140,7 @@ export const Webhooks = contract('webhooks', {
 		},
 		createEndpoint: {
 			description: 'Add an endpoint. Its secret is random, unless you give one.',
-			input: z.object({ url, types: types.default([]), secret: secret.optional() }),
+			input: z.object({ url, types: types.default(null), secret: secret.optional() }),
 			output: Endpoint,
 			errors: { invalid, tooManyEndpoints: z.object({ limit: z.int() }) },
 			http: 'POST /webhook-endpoints',

@@ -35,7 +35,7 @@ const Progress = z.object({ turn: z.int(), failures: z.int(), attempts: z.string
 export async function fanOut(t: WebhookTransaction, message: Message): Promise<void> {
 	const { tenant, messageId, type, body, nowMs } = message;
 	for (const { id, types, state } of await endpointsOf(t, tenant)) {
-		if (types.length > 0 && !types.includes(type)) continue;
+		if (types !== null && !types.includes(type)) continue;
 		const isPending = state !== 'disabled';
 		await t.run`
 			insert into webhook_deliveries (tenant, endpoint_id, message_id, type, created_at_ms,

@@ -41,6 +41,20 @@ export async function checkOffice(t: TestContext, office: Office): Promise<void>
 		}
 	});
 
+	await t.test('an input in which no file is chosen sends none, through both clients', async () => {
+		const unchosen = new File([], '', { type: 'application/octet-stream' });
+		for (const client of [acme, outer]) {
+			const without = await client.post({ title: 'a', images: [] });
+			assert.deepEqual(
+				await client.post({ title: 'a', images: [unchosen], cover: unchosen }),
+				without,
+			);
+			await assert.rejects(client.save({ id: 'a', content: unchosen }), {
+				code: 'FLOTILLA_INPUT_INVALID',
+			});
+		}
+	});
+
 	await t.test('each tenant has its own file under a key', async () => {
 		await acme.save({ id: 'shared', content: note('of acme') });
 		await assert.rejects(globex.content({ id: 'shared' }), notFound);

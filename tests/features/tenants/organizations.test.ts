@@ -300,3 +300,10 @@ test('a configuration that would hide or expose a route is rejected', async () =
 	])
 		assert.throws(() => organizations({ scopesIn, ...mistake }, users), invalid);
 });
+
+test('the OpenAPI document has the header in the operations that need credentials', async () => {
+	await using server = await open({});
+	const { paths } = JSON.parse(await (await fetch(`${server.url}/openapi.json`)).text());
+	const names = (path: string) => JSON.stringify(paths[path].get).includes('Flotilla-Organization');
+	assert.deepEqual([names('/v1/me'), names('/v1/open')], [true, false]);
+});

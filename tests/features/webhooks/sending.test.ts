@@ -26,6 +26,7 @@ test('only a committed message arrives, and the library verifies it with the new
 	await using shop = await runShop();
 	const { id: endpointId } = await shop.hooks.createEndpoint({ url: customer.url });
 	const other = await shop.hooks.createEndpoint({ url: customer.url, types: ['order.paid'] });
+	const none = await shop.hooks.createEndpoint({ url: customer.url, types: [] });
 	const old = await shop.hooks.getSecret({ endpointId });
 	await shop.hooks.rotateSecret({ endpointId });
 	const next = await shop.hooks.getSecret({ endpointId });
@@ -44,7 +45,7 @@ test('only a committed message arrives, and the library verifies it with the new
 			});
 		}
 	}
-	await finished(shop.hooks, other.id, 0);
+	for (const { id } of [other, none]) await finished(shop.hooks, id, 0);
 });
 
 test('retries and replays have the id and the body of the first attempt', async () => {

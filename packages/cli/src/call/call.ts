@@ -8,6 +8,7 @@ import { type CallTarget, findTarget, type TargetArguments } from './target.ts';
 
 /** The arguments of `flotilla call`. */
 export interface CallArguments extends TargetArguments {
+	readonly organization?: string;
 	readonly idempotencyKey?: string;
 	/** Milliseconds. */
 	readonly timeout?: number;
@@ -40,6 +41,7 @@ export async function call(
 		const request = requestOf(operation, input, {
 			...target,
 			idempotencyKey: typed.idempotencyKey,
+			organization: typed.organization,
 		});
 		const response = await send(request, signal);
 		isStreaming = isStream(response);

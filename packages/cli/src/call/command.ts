@@ -12,6 +12,7 @@ export function addCall(cli: Command): void {
 		.option('--url <URL>', 'the URL of the gateway (default: the app running in this directory)')
 		.option('--data <DIR>', 'the data directory of a local app')
 		.option('--token <TOKEN>', 'a bearer token (default: the developer token)')
+		.option('--organization <NAME>', 'the organization, and so the tenant, to call for')
 		.option('--idempotency-key <KEY>', 'a retry with the same key gets the first response')
 		.option(
 			'--timeout <DURATION>',

@@ -15,6 +15,7 @@ export interface CallOptions {
 	readonly url: string;
 	readonly token: string | undefined;
 	readonly idempotencyKey: string | undefined;
+	readonly organization?: string | undefined;
 }
 
 /**
@@ -26,7 +27,7 @@ export interface CallOptions {
 export function requestOf(
 	operation: DescribedOperation,
 	input: Readonly<Record<string, unknown>>,
-	{ url, token, idempotencyKey }: CallOptions,
+	{ url, token, idempotencyKey, organization }: CallOptions,
 ): CallRequest {
 	const { id, method, pathFields, queryNames, headerNames, hasBody, bodyField } = operation;
 	const known = [
@@ -57,6 +58,9 @@ export function requestOf(
 			accept: `${contractMediaType}${pathFields.length > 0 ? routeTagOf(operation.path) : ''}, application/json, text/event-stream, application/problem+json`,
 			...(hasBody && { 'content-type': 'application/json' }),
 			...(token !== undefined && Object.fromEntries([tokenHeader(operation.tokenSource, token)])),
+			...(organization !== undefined && {
+				'flotilla-organization': encodeURIComponent(organization),
+			}),
 			...headersOf(operation, input),
 			...(idempotencyKey !== undefined && { 'idempotency-key': idempotencyKey }),
 		},

@@ -147,6 +147,23 @@ test('the line that is printed calls an operation, and the developer may call ev
 	});
 });
 
+test('the developer calls for any organization, beside the verifier of the app', async () => {
+	const files = {
+		'app.ts': `import { app, contract, service } from 'flotilla';
+			import { z } from 'zod';
+			const Desk = contract('desk', { version: 1, queries: { own: { output: z.string(), http: 'GET /own', auth: 'member' } } });
+			export default app('desk', [service(Desk, ({ requireTenant }) => ({ queries: { own: () => requireTenant() } }))]);`,
+		'flotilla.config.ts': `import { organizations } from '@flotilla/gateway';
+			export default { auth: organizations({ tenantOf: (name) => 'id-of-' + name, scopesIn: () => undefined }, async () => undefined) };`,
+	};
+	await inDirectory(files, async (directory) => {
+		await using dev = new RunningCommand({ directory }, 'dev', '--port', '0');
+		await dev.url();
+		const called = await flotilla(directory, 'call', 'desk.own', '--organization', 'ä', '--json');
+		assert.equal(called.stdout, '"id-of-ä"\n', called.stderr);
+	});
+});
+
 test('an address that others reach has no developer', async () => {
 	await inDirectory({ 'app.ts': GREETER }, async (directory) => {
 		await using dev = new RunningCommand({ directory }, 'dev', '--port', '0', '--host', '0.0.0.0');

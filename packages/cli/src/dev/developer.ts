@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { BlockList, isIPv6 } from 'node:net';
-import { bearerToken, type Verifier } from '@flotilla/gateway';
+import { bearerToken, granting, type Verifier } from '@flotilla/gateway';
 import { DEVELOPER_TOKEN_FILE } from '@flotilla/server/cli';
 import { scopesOf } from 'flotilla/internal';
 import { type Fleet, readWhole, writeWhole } from 'flotilla/run';
@@ -15,7 +15,7 @@ export function isLoopback(address: string): boolean {
 }
 
 /**
- * Accepts the developer token, which has every scope. It stays the same across restarts. Its file
+ * Accepts the developer token, which has every scope, in every organization. It stays the same across restarts. Its file
  * is in the data directory, and only its owner can read it.
  *
  * @param data The data directory, locked by this process.
@@ -25,9 +25,14 @@ export async function developer(fleet: Fleet, data: string): Promise<Verifier> {
 	const kept = (await readWhole(disk, data, DEVELOPER_TOKEN_FILE))?.trim() ?? '';
 	const token = /^[A-Za-z0-9_-]{43}$/.test(kept) ? kept : randomBytes(32).toString('base64url');
 	if (token !== kept) await writeWhole(disk, data, DEVELOPER_TOKEN_FILE, `${token}\n`, 0o600);
-	return bearerToken({
+	const verify = bearerToken({
 		token,
 		principal: { subject: 'developer', issuer: 'flotilla dev', scopes: allScopesOf(fleet) },
+	});
+	return granting({ tenants: 'all', scopes: 'all' }, async (given, request) => {
+		const principal = await verify(given, request);
+		const tenant = principal && (await request?.namedTenant());
+		return principal && tenant ? { ...principal, tenant } : principal;
 	});
 }
 

@@ -111,7 +111,7 @@ test('a project denies the install scripts of its query library, at which pnpm w
 test('a new project has the versions that this repository is tested with', () => {
 	const { dependencies, devDependencies } = OTHERS;
 	const { zod, typescript } = repository.devDependencies;
-	assert.equal(dependencies.zod, `^${zod}`);
+	assert.equal(dependencies.zod, zod);
 	assert.equal(devDependencies.typescript, `^${typescript}`);
 });
 

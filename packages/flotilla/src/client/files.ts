@@ -5,7 +5,7 @@ import type {
 	FileRules,
 	OperationFiles,
 } from '../contract/file-fields.ts';
-import { type Download, downloadOf } from '../contract/file-values.ts';
+import { chosenFiles, type Download, downloadOf } from '../contract/file-values.ts';
 import type { JsonSchema } from '../contract/schema.ts';
 import { notFromGateway } from './failure.ts';
 import { reject as rejectField } from './request.ts';
@@ -38,10 +38,11 @@ function formOf(fields: object, operation: Operation): FormData {
 			form.append(field, new Blob([JSON.stringify(value)], { type: 'application/json' }));
 			continue;
 		}
+		const files = chosenFiles(value) as readonly File[];
 		// As an input in which no file is chosen.
-		if (value?.length === 0) form.append(field, '');
-		for (const file of [value].flat()) {
-			const blob = typeof file?.text === 'string' ? new Blob([file.text], file) : file;
+		if (files.length === 0) form.append(field, '');
+		for (const file of files) {
+			const blob = typeof file?.text === 'string' ? new Blob([file.text as never], file) : file;
 			if (typeof blob?.stream !== 'function' || !('size' in blob))
 				rejectField(operation, field, 'expected a File or a Blob');
 			form.append(field, blob, file.name || 'file');

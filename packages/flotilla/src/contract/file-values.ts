@@ -31,6 +31,11 @@ export interface Download {
 	text(): Promise<string>;
 }
 
+/** Lists the files in the value of a field. A browser's input in which no file is chosen has an empty one without a name. */
+export function chosenFiles(value: unknown): readonly unknown[] {
+	return [value].flat().filter((one) => (one as File)?.name !== '' || (one as File).size !== 0);
+}
+
 /** The methods are not enumerable, so a download is logged and compared by its data. */
 export function downloadOf(
 	{ name, type, sizeBytes }: Pick<Download, 'name' | 'type' | 'sizeBytes'>,

@@ -13,6 +13,7 @@ test('a host has all its members and holds nothing open', async () => {
 		'crypto',
 		'network',
 		'disk',
+		'objects',
 		'databases',
 		'logs',
 		'end',

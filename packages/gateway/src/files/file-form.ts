@@ -98,7 +98,15 @@ export class FileForm {
 				`The field '${field}' of the form takes at most ${rules.maxFiles} ${rules.maxFiles === 1 ? 'file' : 'files'}.`,
 			);
 		const reserve = (bytes: number) => body.reserve(this.#fieldBytes + bytes);
-		const sent = { content, name: fileName, type, rules, tenant: this.#tenant, reserve };
+		// Browsers escape a quotation mark so.
+		const sent = {
+			content,
+			name: fileName.replaceAll('%22', '"'),
+			type,
+			rules,
+			tenant: this.#tenant,
+			reserve,
+		};
 		list.push(await this.#transfers.send(this.#operation.service, sent));
 	}
 

@@ -5,6 +5,7 @@ import type { Operation } from '../../contract/compile-operations.ts';
 import type { Contract } from '../../contract/contract.ts';
 import { safeFileName, servedType } from '../../contract/file-names.ts';
 import {
+	chosenFiles,
 	type Download,
 	downloadOf,
 	type StoredFile,
@@ -155,7 +156,7 @@ export class FileTransfers {
 			const value = input[field];
 			if (value === undefined) continue;
 			const stored: unknown[] = [];
-			for (const one of [value].flat())
+			for (const one of chosenFiles(value))
 				stored.push(await this.#stored(service, one, { ...to, rules }));
 			input[field] = Array.isArray(value) ? stored : stored[0];
 		}

@@ -5,13 +5,14 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { app, contract, type Environment, service } from 'flotilla';
 import { locks } from 'flotilla/locks';
-import { run } from 'flotilla/run';
+import { type RunOptions, run } from 'flotilla/run';
 import { retry } from './testing-servers.ts';
 
 const Trips = contract('trips', { version: 1, commands: { book: {} } });
 
 async function book(
 	handler: (tools: Environment<typeof Trips, Record<never, never>, typeof locks>) => Promise<void>,
+	limits: RunOptions['limits'] = {},
 ): Promise<void> {
 	const trips = service(Trips, { migrations: [], uses: [locks] }, (tools) => ({
 		commands: { book: () => handler(tools) },
@@ -20,6 +21,7 @@ async function book(
 	await using fleet = await run(app('trips', [trips]), {
 		dataDir: directory.path,
 		logLevel: 'error',
+		limits,
 	});
 	await fleet.client(Trips).book(undefined, { timeoutMs: 30_000 });
 }
@@ -34,11 +36,14 @@ test('a command that took a lock begins no saga', async () => {
 
 test('a saga takes no lock between its steps', async () => {
 	let outcome: unknown;
-	await book(({ lock, saga }) =>
-		saga(async () => {
-			outcome = await lock('seat').catch((error) => error);
-		}),
+	const booked = book(
+		({ lock, saga }) =>
+			saga(async () => {
+				outcome = await lock('seat').catch((error) => error);
+			}),
+		{ sagaStepAttempts: 1 },
 	);
+	await assert.rejects(booked, { code: 'FLOTILLA_SAGA_FAILED' });
 	assert.match(String(outcome), /TypeError: The lock 'seat' was not taken: .* inside one step/);
 });
 

@@ -6,6 +6,7 @@ import { reservedKeyPrefix } from '../context/identity.ts';
 import type { Operation } from '../contract/compile-operations.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import { CallContext, type InvokeOptions } from './call-context.ts';
+import { misuse } from './misuse.ts';
 
 /** Rejects a call from a place that may make none: a transaction, a saga between its steps, or a handler that has failed. */
 export function placeError(
@@ -18,7 +19,7 @@ export function placeError(
 	}
 	if (parent instanceof CallContext && parent.command?.state === 'betweenSteps') {
 		const message = `${operation.address} did not run: ${parent.operation.address} called it outside of a step.`;
-		return new FlotillaError('FLOTILLA_CALL_OUTSIDE_STEP', message);
+		return misuse(parent, new FlotillaError('FLOTILLA_CALL_OUTSIDE_STEP', message));
 	}
 	if (parent instanceof CallContext && operation.kind !== 'query') {
 		return innerCommandRejection(operation, parent);

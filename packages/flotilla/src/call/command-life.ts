@@ -60,6 +60,8 @@ export class CommandLife {
 	failedWith: Effect | undefined = undefined;
 	/** The error with which its latest transaction was rolled back. */
 	rolledBackBy: unknown = undefined;
+	/** Fails the attempt of a saga. Set while the state is `betweenSteps`. */
+	onMisuse: ((error: Error) => void) | undefined = undefined;
 	/** `undefined` unless its handler is running, as opposed to the middleware around it. */
 	#conduct: Conduct | undefined = undefined;
 	#hasAwaited = false;

@@ -2,6 +2,7 @@ import type { CallContext } from '../call/call-context.ts';
 import type { CommandLife } from '../call/command-life.ts';
 import { thrownByUser } from '../call/failure.ts';
 import { sameJson } from '../call/input-digest.ts';
+import { misuse } from '../call/misuse.ts';
 import { isDeclaredError } from '../contract/declared-error.ts';
 import { type Effect, FlotillaError } from '../errors/flotilla-error.ts';
 
@@ -18,7 +19,8 @@ export function checkMayBegin(call: CallContext): CommandLife {
 	if (command.state !== 'running') {
 		const message = `${operation.address} opened a second transaction.`;
 		const details = { operation: operation.address };
-		throw new FlotillaError('FLOTILLA_TX_SECOND', message, { effect: command.effect, details });
+		const options = { effect: command.effect, details };
+		throw misuse(call, new FlotillaError('FLOTILLA_TX_SECOND', message, options));
 	}
 	const stopped = call.cancellation.reason;
 	if (stopped !== undefined) {

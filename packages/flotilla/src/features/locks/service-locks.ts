@@ -1,4 +1,5 @@
 import { CallContext } from '../../call/call-context.ts';
+import { misuse } from '../../call/misuse.ts';
 import type { Context } from '../../context/context.ts';
 import { uuidV7 } from '../../context/identifiers.ts';
 import { errorText } from '../../errors/error-text.ts';
@@ -49,9 +50,8 @@ export class ServiceLocks {
 		const { service, host, telemetry } = this.#parts;
 		const command = commandOf(context);
 		if (command?.state === 'betweenSteps') {
-			throw new TypeError(
-				`The lock '${partsOf(request.name).name}' was not taken: a saga can hold a lock only inside one step. Take it in a command that a step calls.`,
-			);
+			const message = `The lock '${partsOf(request.name).name}' was not taken: a saga can hold a lock only inside one step. Take it in a command that a step calls.`;
+			throw misuse(context, new TypeError(message));
 		}
 		if (command !== undefined) command.scopedResource = 'lock';
 		this.#waits ??= telemetry.activity({

@@ -228,20 +228,26 @@ test('an error of a called service that nobody catches compensates the saga, too
 });
 
 test('a saga calls services only in its steps, but its handler may ask a query before', async () => {
+	let hasCaught = false;
 	await using world = await openWorld(
 		async (s, trip, parts) => {
 			const { seats } = parts.call;
 			const rejected = { code: 'FLOTILLA_CALL_OUTSIDE_STEP', effect: 'none' };
-			const failures = await Promise.allSettled([
-				assert.rejects(seats.look(), rejected),
-				hold(s, parts, 'ada').then(() => assert.rejects(seats.hold(trip), rejected)),
-			]);
-			return { text: failures.map(({ status }) => status).join() };
+			await hold(s, parts, 'ada');
+			await Promise.all(
+				[seats.look(), seats.hold(trip)].map((one) => assert.rejects(one, rejected)),
+			);
+			hasCaught = true;
+			await hold(s, parts, 'bob');
+			return { text: 'never' };
 		},
 		({ call }) => call.seats.look(),
 	);
-	const { text } = await world.during(world.trips().book({ id: 'ada' }));
-	assert.deepEqual([text, world.seats], ['fulfilled,fulfilled', ['hold 0']]);
+	await assert.rejects(world.during(world.trips().book({ id: 'ada' }), 100), {
+		code: 'FLOTILLA_SAGA_FAILED',
+		message: /FLOTILLA_CALL_OUTSIDE_STEP/,
+	});
+	assert.deepEqual([hasCaught, world.seats], [true, ['hold 0']]);
 });
 
 test('a handler that has called a command begins no saga, which would call it again', async () => {

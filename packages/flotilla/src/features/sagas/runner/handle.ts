@@ -63,8 +63,13 @@ export function orchestrate(
 	parts: HandleParts,
 ): unknown {
 	call.command?.on('orchestrate');
+	if (call.command !== undefined) call.command.onMisuse = failing(current.attempt);
 	current.attempt.enter();
 	return work(handleOf(current, { call, code: work }, parts));
+}
+
+function failing(attempt: Attempt): (error: Error) => void {
+	return (error) => attempt.end({ type: 'failed', error });
 }
 
 /** The handle `s` of the code of a saga. */

@@ -1,5 +1,7 @@
-import { wrapLanguageModel } from 'ai';
+import { type OutputInterface, wrapLanguageModel } from 'ai';
 import type { SagaStep, StreamingStep } from 'flotilla';
+import type { Bucket } from 'flotilla/bucket';
+import { withFiles } from './file-part.ts';
 import {
 	checkOptions,
 	finalError,
@@ -7,9 +9,8 @@ import {
 	type RetryOptions,
 	type Steps,
 } from './journaled-step.ts';
-
-type Model = ReturnType<typeof wrapLanguageModel>;
-type Params = Parameters<Model['doStream']>[0];
+import type { Generated, Model, Params } from './provider-types.ts';
+import { checkOutputOption, checkUsable, isConstrained, type Reply } from './usable-response.ts';
 
 /** A part of a provider's stream, such as `{ type: 'text-delta', id, delta }`. */
 export type ModelPart =
@@ -23,6 +24,10 @@ export interface DurableModelOptions<Piece> extends RetryOptions {
 	readonly name?: string;
 	/** Turns each part of a streamed response into a piece of the saga's stream, or returns `undefined`. Default: no pieces. */
 	readonly pieces?: (part: ModelPart) => Piece | undefined;
+	/** The `output` of the SDK's call, which a structured output requires here too. A response that does not match is requested again. */
+	readonly output?: OutputInterface;
+	/** The service's `bucket`, from which each request reads the files of `filePart`. */
+	readonly bucket?: Pick<Bucket, 'open'>;
 }
 
 /** For the option `pieces`, with `pieces: z.string()` in the contract: streams the text of the response. */
@@ -45,20 +50,35 @@ export function durableModel<Piece = never>(
 	model: Parameters<typeof wrapLanguageModel>[0]['model'],
 	options: DurableModelOptions<NoInfer<Piece>> = {},
 ): Model {
-	checkOptions('`durableModel`', options, ['name', 'pieces', 'retry', 'timeoutMs']);
+	checkOptions('`durableModel`', options, [
+		'name',
+		'pieces',
+		'output',
+		'bucket',
+		'retry',
+		'timeoutMs',
+	]);
 	if (typeof model !== 'object')
 		throw new TypeError("`durableModel` needs a provider's model, such as `gateway('…')`.");
-	const { pieces, name = 'model', retry, ...others } = options;
+	const { pieces, output, bucket, name = 'model', retry, ...others } = options;
 	const stepOptions = { ...others, name, retry: { maxAttempts: 20, ...retry } };
-	const request = <T>(send: (step: StreamingStep<Piece>) => Promise<T>): Promise<T> =>
-		journaledStep(s, stepOptions, (step) => send(step).catch(rethrowClassified));
+	const request = <T extends Generated | readonly ModelPart[]>(
+		params: Params,
+		send: (params: Params, step: StreamingStep<Piece>) => Promise<T>,
+	): Promise<T> =>
+		journaledStep(s, stepOptions, async (step) => {
+			await checkOutputOption(params, output);
+			const prompt = await withFiles(params.prompt, bucket);
+			const sent = await send(inStep({ ...params, prompt }, step), step).catch(rethrowClassified);
+			await checkUsable(replyOf(sent), params, output);
+			return sent;
+		});
 	return wrapLanguageModel({
 		model,
 		middleware: {
 			wrapGenerate: ({ model, params }) =>
-				request(async (step) => {
-					const whole = await model.doGenerate(inStep(params, step));
-					checkFinished(whole);
+				request(params, async (ofStep) => {
+					const whole = await model.doGenerate(ofStep);
 					// The request holds the whole conversation, which every step would store again.
 					const {
 						request: _,
@@ -68,8 +88,8 @@ export function durableModel<Piece = never>(
 					return { ...kept, response };
 				}),
 			wrapStream: async ({ model, params }) => {
-				const parts = await request(async (step) => {
-					const { stream } = await model.doStream(inStep(params, step));
+				const parts = await request(params, async (ofStep, step) => {
+					const { stream } = await model.doStream(ofStep);
 					return collect(stream, (part) => {
 						const piece = pieces?.(part);
 						if (piece !== undefined) step.write(piece);
@@ -81,9 +101,13 @@ export function durableModel<Piece = never>(
 	});
 }
 
-/** A provider that honours the key does not charge for a request whose response a crash has lost. */
+/**
+ * A provider that honours the key does not charge for a request whose response a crash has lost. It would also repeat an
+ * unusable response for ever, so a request that may get one has no key.
+ */
 function inStep(params: Params, { signal, idempotencyKey }: SagaStep): Params {
-	const headers = { 'idempotency-key': idempotencyKey, ...params.headers };
+	const key = isConstrained(params) ? {} : { 'idempotency-key': idempotencyKey };
+	const headers = { ...key, ...params.headers };
 	return { ...params, headers, abortSignal: signal };
 }
 
@@ -108,7 +132,6 @@ async function collect(
 		if (continues) parts[parts.length - 1] = { ...last, delta: last.delta + part.delta };
 		else parts.push(part);
 	}
-	checkFinished(parts.findLast((part) => part.type === 'finish'));
 	return parts;
 }
 
@@ -123,10 +146,24 @@ function wholeCharacters(
 	return text.slice(0, end).toWellFormed().replaceAll('\0', '\ufffd');
 }
 
-/** The journal must not keep a truncated response as a finished one. */
-function checkFinished(end: { readonly finishReason: { unified: string } } | undefined): void {
+/** Throws for a truncated response, which the journal must not keep as a finished one. */
+function replyOf(response: Generated | readonly ModelPart[]): Reply {
+	const isWhole = 'content' in response;
+	const parts: readonly (ModelPart | Generated['content'][number])[] = isWhole
+		? response.content
+		: response;
+	const end = isWhole ? response : response.findLast((part) => part.type === 'finish');
 	if (end === undefined || end.finishReason.unified === 'error')
 		throw new Error('The response of the model ended before it was complete.');
+	const texts = parts.map((part) => {
+		if (part.type === 'text') return part.text;
+		return part.type === 'text-delta' ? part.delta : '';
+	});
+	return {
+		text: (isWhole ? response.structuredOutputText : undefined) ?? texts.join(''),
+		toolCalls: parts.filter((part) => part.type === 'tool-call'),
+		finishReason: end.finishReason.unified,
+	};
 }
 
 function rethrowClassified(error: unknown): never {

@@ -12,4 +12,5 @@ export {
 	textDeltas,
 } from './durable-model.ts';
 export { durableTools, stepOf } from './durable-tools.ts';
+export { filePart } from './file-part.ts';
 export type { RetryOptions } from './journaled-step.ts';

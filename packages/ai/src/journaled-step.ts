@@ -46,7 +46,7 @@ export async function journaledStep<T, Piece>(
 
 /** Makes the saga wait for an operator at once, because each retry would fail alike. */
 export function finalError(
-	code: 'FLOTILLA_OUTPUT_INVALID' | 'FLOTILLA_EXTERNAL_FAILED',
+	code: FlotillaError['code'],
 	subject: string,
 	cause: unknown,
 ): FlotillaError {

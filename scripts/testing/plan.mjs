@@ -10,8 +10,14 @@ const FENCES = 'scripts/doctest.ts';
 /** The files of `tests/` that `npm test` runs too. */
 export const SMOKE = ['tests/faults/crash/kill-once.test.ts', 'tests/mutants/bank.test.ts'];
 
-/** These count the work that concurrent callers share, and callers that wait for a core share less. No other file runs beside them. */
-export const ALONE = ['benchmarks/src/counts.engine.test.ts'];
+/**
+ * These count work that depends on the load: callers that wait for a core share less, and a slower run has more timers. No other
+ * file runs beside them.
+ */
+export const ALONE = [
+	'benchmarks/src/counts.engine.test.ts',
+	'tests/budgets/function-calls.test.ts',
+];
 
 /** For each group: the timeout of one test, and the assumed duration of a file that was not recorded. */
 const GROUPS = {

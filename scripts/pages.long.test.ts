@@ -43,6 +43,8 @@ class Checkout implements Disposable {
 		const words = { name: 'words', exports: { '.': { 'flotilla-src': './src/index.ts' } } };
 		this.write('packages/words/package.json', JSON.stringify(words));
 		this.write('packages/words/src/index.ts', `export const word: string = 'ahoy';`);
+		const compilerOptions = { jsxImportSource: 'preact' };
+		this.write('packages/shop/tsconfig.page.json', JSON.stringify({ compilerOptions }));
 		this.write('packages/shop/src/page/main.tsx', MAIN);
 		this.html('<script type="module" src="./main.tsx"></script>');
 	}

@@ -2,7 +2,7 @@ import type { Operation } from '../contract/compile-operations.ts';
 import type { CodedError } from '../errors/coded-error.ts';
 import type { ErrorCode } from '../errors/error-table.ts';
 import type { limitTable } from '../limits.ts';
-import { effectIfLost, failure, lost } from './failure.ts';
+import { effectIfLost, failure, lost, UNSURE } from './failure.ts';
 import type { Web } from './web.ts';
 
 /** The default of the limit `callTimeoutMs`. A client does not know the limits of its server. */
@@ -106,7 +106,7 @@ export class ClientCall {
 	readonly #leave = (): void => this.#cancel('FLOTILLA_CANCELLED', 'before it was cancelled');
 
 	#cancel(code: ErrorCode, when: string): void {
-		const text = `${this.operation.address} did not respond ${when}. To learn whether a command took effect, retry it with the same idempotency key.`;
+		const text = `${this.operation.address} did not respond ${when}. ${UNSURE}`;
 		const effect = this.#isSent ? effectIfLost(this.operation) : 'none';
 		this.#endEarly(failure(code, effect, this.operation, text));
 	}

@@ -22,7 +22,7 @@ export function effectIfLost({ kind }: Operation): Effect {
 	return kind === 'query' ? 'none' : 'unknown';
 }
 
-const UNSURE = 'Retry with the same idempotency key: the command cannot take effect twice.';
+export const UNSURE = 'Retry with the same idempotency key: the command cannot take effect twice.';
 
 export function lost(operation: Operation, cause?: unknown): CodedError {
 	const text = `The connection to the gateway failed before ${operation.address} responded. ${UNSURE}`;
@@ -35,7 +35,7 @@ export function mismatch(
 	what: string,
 	issues?: readonly Issue[],
 ): CodedError {
-	const text = `${what} of ${operation.address} does not match the contract. The client or the server is outdated: load the newest version.`;
+	const text = `${what} of ${operation.address} does not match the contract. The client or the server is outdated.`;
 	const details = issues === undefined ? {} : { issues };
 	const more = { details };
 	return failure('FLOTILLA_OUTPUT_INVALID', effectIfLost(operation), operation, text, more);

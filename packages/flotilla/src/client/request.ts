@@ -126,7 +126,7 @@ function textOf(operation: Operation, name: string, value: unknown, isItem: bool
 /** @throws {FlotillaError} `FLOTILLA_INPUT_INVALID` */
 export function reject(operation: Operation, name: string, message: string): never {
 	const path = `/${name}`;
-	const text = `The input of ${operation.address} is invalid: ${path}: ${message}. Fix the fields listed in the message.`;
+	const text = `The input of ${operation.address} is invalid: ${path}: ${message}. Nothing was sent.`;
 	const details = { issues: [{ path, message }] };
 	throw failure('FLOTILLA_INPUT_INVALID', 'none', operation, text, { details });
 }

@@ -1,5 +1,4 @@
 import { Argument, type Command, Option } from 'commander';
-import { loadMesh } from '../mesh/load-mesh.ts';
 import { collected } from '../terminal/arguments.ts';
 import { addressOption } from './operator-command.ts';
 
@@ -84,7 +83,10 @@ export function addMesh(cli: Command): void {
 type Add = (name: string, description: string, example: string) => Command;
 
 function addOperators(add: Add): void {
-	const load = () => loadMesh().then(() => import('../mesh/operators.ts'));
+	const load = async () => {
+		await (await import('../mesh/load-mesh.ts')).loadMesh();
+		return import('../mesh/operators.ts');
+	};
 	add(
 		'token',
 		'Create a single-use join token, valid for 10 minutes',

@@ -20,7 +20,7 @@ import { LocalRateCounter } from './rates/rate-counter.ts';
 import { Rates } from './rates/rates.ts';
 import { countedRates, type RequestRate } from './rates/request-rate.ts';
 import { SharedRateCounter } from './rates/shared-rate-counter.ts';
-import { throwInvalidOptions } from './rejections.ts';
+import { missingPeer, throwInvalidOptions } from './rejections.ts';
 import { type ErrorFormat, ErrorFormatter } from './responses/error-format.ts';
 import type { Transform } from './responses/transform.ts';
 
@@ -287,24 +287,13 @@ async function loadGrpc(
 	return (parts) => new GrpcHandler(parts, lock);
 }
 
-/** Explains the failed import of an optional peer. */
-function missing(option: string, peer: string): (cause: NodeJS.ErrnoException) => never {
-	return (cause) => {
-		if (cause.code !== 'ERR_MODULE_NOT_FOUND') throw cause;
-		throwInvalidOptions(
-			`${option} needs a package that is missing. Run \`npm install ${peer}\``,
-			cause,
-		);
-	};
-}
-
 /** Loads GraphQL only where it is served: its packages take a while. */
 async function loadGraphql(
 	fleet: Fleet,
 	options: NonNullable<GatewayOptions['graphql']>,
 ): Promise<NonNullable<RouterRules['graphql']>> {
 	const { graphqlSchema } = await import('./graphql/schema.ts').catch(
-		missing('graphql', 'graphql'),
+		missingPeer('graphql', 'graphql'),
 	);
 	const { GraphqlHandler } = await import('./graphql/graphql-handler.ts');
 	const { links = [], introspection = true } = options === true ? {} : options;
@@ -328,7 +317,7 @@ async function loadMcp(
 	const { McpHandler } = await import('./mcp/mcp-handler.ts');
 	const tools = toolsOf(fleet.contracts, operations);
 	const sdk = await import('@modelcontextprotocol/server').catch(
-		missing('mcp', '@modelcontextprotocol/server'),
+		missingPeer('mcp', '@modelcontextprotocol/server'),
 	);
 	return (parts) => {
 		const handler = new McpHandler(parts, { sdk, tools, instructions });

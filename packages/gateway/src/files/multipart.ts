@@ -1,5 +1,6 @@
 import { type Bound, malformed, tooLarge } from '@flotilla/http';
 import { FlotillaError } from 'flotilla';
+import { missingPeer } from '../rejections.ts';
 import type { UploadBody } from './upload-body.ts';
 
 export type MultipartParser = typeof import('@fastify/busboy').Busboy;
@@ -19,12 +20,8 @@ const PART_HEAD_BYTES_MAX = 8_192;
 
 /** @throws {FlotillaError} `FLOTILLA_CONFIGURATION`: the parser is not installed. */
 export async function loadMultipartParser(address: string): Promise<MultipartParser> {
-	try {
-		return (await import('@fastify/busboy')).Busboy;
-	} catch (cause) {
-		const message = `${address} takes a file, which needs a package: run \`npm install @fastify/busboy\`.`;
-		throw new FlotillaError('FLOTILLA_CONFIGURATION', message, { cause });
-	}
+	const explain = missingPeer(`the file of ${address}`, '@fastify/busboy');
+	return (await import('@fastify/busboy').catch(explain)).Busboy;
 }
 
 /**

@@ -4,6 +4,7 @@ import { setImmediate } from 'node:timers/promises';
 import * as fc from 'fast-check';
 import { ManualClock } from '../../../call/testing-manual-clock.ts';
 import { DeclaredError } from '../../../contract/declared-error.ts';
+import { isFlotillaError } from '../../../errors/flotilla-error.ts';
 import { defaultLimits } from '../../../limits.ts';
 import { Attempt } from '../runner/attempt.ts';
 import { type Changes, type Entry, Journal } from './journal.ts';
@@ -31,6 +32,45 @@ const { plan } = fc.letrec<{ plan: Plan }>((tie) => {
 		),
 	};
 });
+
+/** The signals that a plan waits for, once for each wait. */
+function signalsOf(plan: Plan): readonly string[] {
+	if ('parts' in plan) return plan.parts.flatMap(signalsOf);
+	return plan.type === 'wait' ? [plan.name] : [];
+}
+
+/** The signals of the waits that begin with a plan, before any outcome. */
+function firstSignalsOf(plan: Plan): readonly string[] {
+	if (!('parts' in plan)) return signalsOf(plan);
+	return plan.parts.slice(0, plan.type === 'sequence' ? 1 : undefined).flatMap(firstSignalsOf);
+}
+
+/** The signals of the waits that may be open after a plan has ended, in the losers of its races. */
+function leftSignalsOf(plan: Plan): readonly string[] {
+	if (!('parts' in plan)) return [];
+	const hasLosers = plan.type === 'race' && plan.parts.length > 1;
+	return plan.parts.flatMap(hasLosers ? signalsOf : leftSignalsOf);
+}
+
+/** Whether two waits for a signal may begin neither together nor one after the other, which fails a saga. */
+function mayOverlap(plan: Plan, name: string): boolean {
+	if (!('parts' in plan)) return false;
+	if (plan.parts.some((part) => mayOverlap(part, name))) return true;
+	const count = (names: readonly string[]): number => names.filter((one) => one === name).length;
+	const waiting = plan.parts.filter((part) => signalsOf(part).includes(name));
+	if (plan.type === 'sequence')
+		return waiting.slice(0, -1).some((part) => leftSignalsOf(part).includes(name));
+	return waiting.length > 1 && count(firstSignalsOf(plan)) < count(signalsOf(plan));
+}
+
+/** Its first branch waits for a signal again, while the second one still waits for it. */
+const overlapping: Plan = {
+	type: 'all',
+	parts: [
+		{ type: 'sequence', parts: [0, 0].map((ms) => ({ type: 'wait', name: 'a', ms })) },
+		{ type: 'wait', name: 'a', ms: 60 },
+	],
+};
 
 /** The database and the clock, which outlive the attempts. */
 class World {
@@ -205,6 +245,12 @@ test('the code learns the same results in the same order, however often it runs 
 						return [...learned];
 					});
 					if (ending?.type === 'failed') {
+						if (isFlotillaError(ending.error, 'FLOTILLA_WAITS_OVERLAP')) {
+							const name = /The step 'wait (\w)/.exec(ending.error.message)?.[1] ?? '';
+							assert.ok(mayOverlap(plan, name), ending.error);
+							// The saga has failed for good, and its histories up to here must agree.
+							return;
+						}
 						// An operator sends another signal to a wait that could read none, and retries.
 						const name = /The wait for '(\w)' is over/.exec(String(ending.error))?.[1];
 						if (name === undefined) throw ending.error;
@@ -230,6 +276,6 @@ test('the code learns the same results in the same order, however often it runs 
 				assert.deepEqual(history, longest.slice(0, history.length));
 			}
 		}),
-		{ numRuns: 300 },
+		{ numRuns: 300, examples: [[overlapping, 0]] },
 	);
 });

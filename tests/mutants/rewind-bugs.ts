@@ -48,4 +48,11 @@ export const rewindBugs: readonly Mutant[] = [
 		],
 		simulations,
 	},
+	{
+		name: 'rewind: revived job waits for a second survey',
+		story: 'A job that this instance has claimed and does not know may be about to be offered.',
+		file: `${directory}/jobs/runner/claimed-jobs.ts`,
+		changes: [['isAfterBreak || this.#strays.has(id)', 'this.#strays.has(id)']],
+		simulations: ['a busy instance repeats at once a job whose end its database has lost'],
+	},
 ];

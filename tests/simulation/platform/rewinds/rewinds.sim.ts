@@ -37,6 +37,33 @@ export const atRandom: Simulation = simulation(
 	},
 );
 
+/** An instance with slow statements looks for jobs only once a minute. */
+export const busy: Simulation = simulation(
+	'a busy instance repeats at once a job whose end its database has lost',
+	app,
+	{ forMs: 60_000, instances: 1, faults: 'none' },
+	async (world) => {
+		const jobs = () => world.rows('orders')`select worker from flotilla_jobs`;
+		const packed = () => world.rows('orders')`select 1 from steps where id = 'kept packed'`.length;
+		const stutter = async (seconds: number): Promise<void> => {
+			for (let count = 0; count < seconds * 2; count++) {
+				world.faults.pause('orders-1', 499);
+				await world.sleep(500);
+			}
+		};
+		await place(world, 'kept', 'c0');
+		while (!jobs()[0]?.worker) await world.sleep(10);
+		assert.equal(packed(), 0);
+		const standby = world.faults.detachStandby('db-orders');
+		while (jobs().length > 0) await world.sleep(100);
+		await stutter(10);
+		standby.promote();
+		await stutter(30);
+		await world.sleep(5_000);
+		assert.equal(packed(), 1);
+	},
+);
+
 export const locking: Simulation = simulation(
 	'a lock whose grant was lost passes no fence',
 	import.meta.resolve('./locking.ts'),

@@ -87,15 +87,19 @@ export class ClaimedJobs {
 	}
 
 	/**
-	 * Finds jobs whose claim has committed unnoticed, because the response of the database was lost. Call it between turns.
+	 * Finds jobs whose claim has committed unnoticed, because the response of the database was lost, and jobs whose end the
+	 * database has lost. Call it between turns.
 	 *
-	 * @param ids The jobs that the database shows as claimed by this instance. Some are about to be offered.
+	 * @param ids The jobs that the database shows as claimed by this instance. Some are about to be offered, so a
+	 * job is normally released only if the next survey shows it too.
+	 * @param isAfterBreak Releases them at once, because the next survey may be a minute away.
 	 */
-	reconcile(ids: readonly string[]): void {
+	reconcile(ids: readonly string[], isAfterBreak: boolean): void {
 		const known = this.#ids();
 		const strays = ids.filter((id) => !known.has(id));
-		for (const id of strays) if (this.#strays.has(id)) this.#unstarted.push(id);
-		if (strays.some((id) => this.#strays.has(id))) {
+		const released = strays.filter((id) => isAfterBreak || this.#strays.has(id));
+		for (const id of released) this.#unstarted.push(id);
+		if (released.length > 0) {
 			this.#parts.host.onState?.('job.claim-unnoticed');
 			this.epoch++;
 		}

@@ -224,7 +224,7 @@ export class JobDispatcher {
 		for (const opening of survey?.openings ?? []) this.#note(opening);
 		for (const [operation, started] of survey?.started ?? [])
 			this.#lanes.observe(operation, started);
-		if (survey !== undefined) this.#claimed.reconcile(survey.own);
+		if (survey !== undefined) this.#claimed.reconcile(survey.own, survey.isAfterBreak);
 		await this.#parts.count.refresh();
 	}
 

@@ -24,6 +24,11 @@ export interface QueueWatcherParts {
 	readonly schedules: ReadonlyMap<string, Schedule>;
 }
 
+export interface Findings extends Survey {
+	/** Whether it is the first survey that has begun after a break of the database. See `Continuity`. */
+	readonly isAfterBreak: boolean;
+}
+
 /**
  * Polls a queue for all that nobody has announced: paused lanes, workers that have crashed, jobs whose notification was lost,
  * and the schedules of other versions. It writes only when it finds something.
@@ -38,6 +43,8 @@ export class QueueWatcher {
 	#surveyAtMs = -Infinity;
 	#validUntilMs = -Infinity;
 	#lastSurveyMs = 0;
+	/** The breaks of the database before the last survey. */
+	#breaks = 0;
 	/** Whether this instance has started, or the clock was set back, and the times of jobs have not been corrected since. */
 	#mustBegin = false;
 	#isInUse = false;
@@ -76,7 +83,7 @@ export class QueueWatcher {
 	}
 
 	/** @param onPaused Gets the paused lanes. @returns A survey, if one was due. */
-	async poll(onPaused: (operations: readonly string[]) => void): Promise<Survey | undefined> {
+	async poll(onPaused: (operations: readonly string[]) => void): Promise<Findings | undefined> {
 		const { database, clock, queueClock, workers } = this.#parts;
 		const startMs = clock.monotonicMs();
 		this.#pollAtMs = startMs + this.#intervalMs;
@@ -117,9 +124,10 @@ export class QueueWatcher {
 		return true;
 	}
 
-	async #survey(): Promise<Survey> {
+	async #survey(): Promise<Findings> {
 		const { database, clock, workers } = this.#parts;
 		const startMs = clock.monotonicMs();
+		const breaks = database.continuity?.breaks ?? 0;
 		this.#surveyAtMs = startMs;
 		const found = await singleStatement(database, 'snapshot', (session) =>
 			survey(session, workers.name),
@@ -128,13 +136,17 @@ export class QueueWatcher {
 		const tookMs = clock.monotonicMs() - startMs;
 		const restMs = Math.min(tookMs, this.#lastSurveyMs) / jobLimits.surveyShare;
 		this.#lastSurveyMs = tookMs;
-		this.#surveyAtMs += Math.min(restMs, jobLimits.surveyIntervalMaxMs);
 		const openings = [...found.openings];
 		for (const gone of found.gone) {
 			openings.push(
 				...(await database.transaction((session) => takeOver(session, gone), 'read-committed')),
 			);
 		}
-		return { ...found, openings, started: found.gone.length === 0 ? found.started : new Map() };
+		// Only now, so that the next poll repeats a survey whose takeover has failed.
+		this.#surveyAtMs += Math.min(restMs, jobLimits.surveyIntervalMaxMs);
+		const isAfterBreak = breaks !== this.#breaks;
+		this.#breaks = breaks;
+		const started = found.gone.length === 0 ? found.started : new Map();
+		return { ...found, openings, started, isAfterBreak };
 	}
 }

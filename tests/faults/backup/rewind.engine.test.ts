@@ -4,7 +4,6 @@ import { postgres } from '@flotilla/postgres';
 import { backUp, restore } from '@flotilla/server/backup';
 import { nodeHost } from 'flotilla/engine';
 import { type Fleet, type RunOptions, run } from 'flotilla/run';
-import { eventually } from '../../../examples/shop/app/src/testing-shop.ts';
 import {
 	startPooler,
 	withoutPooler,
@@ -16,7 +15,7 @@ import {
 import { assertAgreement, tokensUntil } from '../../simulation/platform/rewinds/agreement.ts';
 import app from '../../simulation/platform/rewinds/app.ts';
 import { Audit, Orders } from '../../simulation/platform/rewinds/contracts.ts';
-import { openPlaces, skip, url } from './testing-places.ts';
+import { eventually, openPlaces, skip, url } from './testing-places.ts';
 
 const places = openPlaces();
 after(() => places.disposeAsync());

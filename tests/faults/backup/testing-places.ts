@@ -2,6 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { mkdtempDisposableSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout } from 'node:timers/promises';
 import { postgres } from '@flotilla/postgres';
 import type { App } from 'flotilla';
 import type { Databases } from 'flotilla/engine';
@@ -96,4 +97,16 @@ export async function inDatabase(things: App, place: Place, script: string, quer
 		await session.script(script);
 		return (await session.query({ strings: [query], values: [] })).rows.map(Object.values);
 	});
+}
+
+/** Repeats a check until it passes. Gives up after a minute with its error, so that a failing test stops its servers. */
+export async function eventually(check: () => Promise<unknown>): Promise<void> {
+	for (const late = AbortSignal.timeout(60_000); ; await setTimeout(50)) {
+		try {
+			await check();
+			return;
+		} catch (error) {
+			if (late.aborted) throw error;
+		}
+	}
 }

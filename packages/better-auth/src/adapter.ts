@@ -12,6 +12,7 @@ import {
 	PostgresQueryCompiler,
 	type QueryResult,
 } from 'kysely';
+import { isDuplicate, rejectionOf } from './duplicates.ts';
 import { type Execute, Journal, type Transactions } from './journal.ts';
 import type { Tables } from './tables.ts';
 
@@ -79,6 +80,8 @@ function kyselyOn(execute: Execute, { dialect, tables }: AdapterParts): Kysely<u
 						changes: hasCount ? result.changes : 0,
 					};
 				},
+			}).catch((error: unknown) => {
+				throw isDuplicate(error) ? rejectionOf(error, query.query.kind) : error;
 			});
 			const rowOf = (values: readonly unknown[]) =>
 				Object.fromEntries(

@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { FlotillaError, isFlotillaError, type Reader, type Writer } from 'flotilla';
+import { isDuplicate } from './duplicates.ts';
 import { transactionAttempts } from './limits.ts';
 
 /** The transactions of a service. */
@@ -62,7 +63,7 @@ export class Journal {
 		const executed = this.#last.then(async () => {
 			const isTrial = this.#hasWritten || statement.isWrite;
 			const result = await (isTrial
-				? this.#try(statement)
+				? this.#try(statement).catch((error: unknown) => this.#rethrowTried(error))
 				: this.#transactions.read(statement.run));
 			this.#entries.push({ statement, result });
 			this.#hasWritten = isTrial;
@@ -96,6 +97,12 @@ export class Journal {
 				return tried.result;
 			}
 		});
+	}
+
+	/** A rival may commit between the replay and the statement. Another replay then finds the conflict. */
+	async #rethrowTried(error: unknown): Promise<never> {
+		if (isDuplicate(error)) await this.#try({ isWrite: false, run: async () => {} });
+		throw error;
 	}
 
 	async #commit(): Promise<void> {

@@ -116,10 +116,33 @@ export function tryBetterAuth(engine: Engine, options: { skip?: string | false }
 			assert.equal((await browser().signUp('rejected')).error?.status, 500);
 			assert.deepEqual(await counts(), { users: 0, accounts: 0, sessions: 0 });
 			const rivals = await Promise.all([1, 2, 3].map(() => browser().signUp('ada')));
-			assert.deepEqual(rivals.map(({ error }) => error?.status ?? 200).sort(), [200, 422, 422]);
+			const { error: later } = await browser().signUp('ada');
+			assert.equal(later?.status, 422);
+			assert.deepEqual(rivals.map(({ error }) => error).filter(Boolean), [later, later]);
 			assert.deepEqual(await counts(), { users: 1, accounts: 1, sessions: 1 });
 			const id = rivals.find(({ data }) => data)?.data?.user.id;
 			assert.deepEqual(await welcomeOf('ada@example.com'), [{ id, email: 'ada@example.com' }]);
+		});
+
+		test('the losers of a race for a slug get the response of a later request', async () => {
+			const rivals = [browser(), browser(), browser()];
+			await Promise.all(rivals.map((one, at) => one.signUp(`rival${at}`)));
+			const race = async (
+				send: (one: ReturnType<typeof browser>, at: number) => Promise<{ error: unknown }>,
+			) => {
+				const errors = (await Promise.all(rivals.map(send))).map(({ error }) => error);
+				const at = errors.findIndex((error) => error !== null);
+				const later = await send(rivals[at] ?? assert.fail(), at);
+				assert.partialDeepStrictEqual(later.error, { status: 400 });
+				assert.deepEqual(errors.filter(Boolean), [later.error, later.error]);
+			};
+			await race(({ auth }) => auth.organization.create({ name: 'Wanted', slug: 'wanted' }));
+			const own = await Promise.all(
+				rivals.map(({ auth }, at) => auth.organization.create({ name: 'Own', slug: `own${at}` })),
+			);
+			await race(({ auth }, at) =>
+				auth.organization.update({ organizationId: own[at]?.data?.id, data: { slug: 'next' } }),
+			);
 		});
 
 		test('a request gets the scopes of the current role in the organization that it names', async () => {

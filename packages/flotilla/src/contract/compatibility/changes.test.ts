@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { z } from 'zod';
+import { file } from '../../client/file-schemas.ts';
 import { contract } from '../contract.ts';
 import { type ContractDefinition, error, stream } from '../definition.ts';
 import { compareLocks } from './changes.ts';
@@ -34,6 +35,10 @@ const job = (input: z.ZodType, more: object = {}): ContractDefinition => ({
 	version: 1,
 	commands: { put: { input, ...more } },
 });
+const signal = (decided: object): ContractDefinition => ({ version: 1, signals: { decided } });
+const streamed = (pieces?: z.ZodType) => job(Id, pieces && { pieces });
+const upload = (maxBytes: number, ...types: string[]) =>
+	job(object({ a: file({ maxBytes, ...(types.length > 0 && { types }) }) }));
 const Noted = Id.extend({ note: text.optional() });
 const Memo = Id.extend({ memo: text.optional() });
 const times = (factor: number) => (old: { n: number }) => ({ n: old.n * factor });
@@ -171,6 +176,25 @@ const table: readonly Row[] = [
 	['type: a type has another name', respond(named('A',{ b: text })), respond(named('B',{ b: text })), 'breaking get.output.a: type name A → B (GraphQL)'],
 	['type: a type gets a name', respond(object({ b: text })), respond(named('B',{ b: text })), 'breaking get.output.a: type name none → B (GraphQL)'],
 	['type: a type of results and inputs gets a required field', { version: 1, queries: { x: { output: named('A',{ b: text }) }, y: { input: named('A',{ b: text }) }}}, { version: 1, queries: { x: { output: named('A',{ b: text, c: text }) }, y: { input: named('A',{ b: text, c: text }) }}}, 'breaking A.c: is new, required (services)'],
+	['file: a larger size', upload(5), upload(9), 'compatible put.input.a: maxBytes 5 → 9'],
+	['file: a smaller size', upload(9), upload(5), 'breaking put.input.a: maxBytes 9 → 5 (services)'],
+	['file: the same types in another order', upload(5, 'image/png', 'text/csv'), upload(5, 'text/csv', 'image/png')],
+	['file: a type becomes its family', upload(5, 'image/png'), upload(5, 'image/*'), 'compatible put.input.a: types image/png → image/*'],
+	['file: a family becomes a type', upload(5, 'image/*'), upload(5, 'image/png'), 'breaking put.input.a: types image/* → image/png (services)'],
+	['file: any type', upload(5, 'image/png'), upload(5), 'compatible put.input.a: types image/png → any'],
+	['file: only some types', upload(5), upload(5, 'image/*'), 'breaking put.input.a: types any → image/* (services)'],
+	['signal: a description', signal({ data: Id }), signal({ data: Id, description: 'x' })],
+	['signal: is new', { version: 1 }, signal({}), 'compatible signals.decided: is new'],
+	['signal: is gone', signal({}), { version: 1, signals: {} }, 'breaking signals.decided: is gone (sagas)'],
+	['signal: gets a key', signal({ data: Id }), signal({ data: Id, key: 'id' }), 'breaking signals.decided: key none → id (sagas)'],
+	['signal: gets data', signal({}), signal({ data: Id }), 'breaking signals.decided.data: null → object (sagas)'],
+	['signal: an optional field is new', signal({ data: Id }), signal({ data: Noted }), 'compatible signals.decided.data.note: is new, optional'],
+	['signal: a required field is new', signal({ data: Id }), signal({ data: Id.extend({ a: text }) }), 'breaking signals.decided.data.a: is new, required (sagas)'],
+	['signal: a field is renamed', signal({ data: Noted }), signal({ data: Memo }), 'undecidable signals.decided.data.note: is gone (sagas)', 'compatible signals.decided.data.memo: is new, optional'],
+	['pieces: are new', streamed(), streamed(text), 'compatible put.pieces: is new'],
+	['pieces: are gone', streamed(text), streamed(), 'breaking put.pieces: is gone (sagas)'],
+	['pieces: another form', streamed(oneOf(card, cash)), streamed(oneOf(card, cash, bank)), 'compatible put.pieces: also allows kind "bank"'],
+	['pieces: a named type is narrower', streamed(named('P', { a: text })), streamed(named('P', { a: text.max(3) })), 'breaking P.a: maxLength none → 3 (sagas)'],
 ];
 
 const all = 'services, REST, GraphQL, gRPC';
@@ -209,6 +233,19 @@ test('a new major version must still read the stored events of the old one', () 
 		[
 			['things.v2', 'breaking', 'schema version 2 → 1'],
 			['things.v2', 'breaking', 'is gone'],
+		],
+	);
+});
+
+test('a new major version must still read the signals and pieces of sagas in flight', () => {
+	const old = lockContracts([contract('things', { ...streamed(text), ...signal({}) })]);
+	const now = lockContracts([contract('things', { ...streamed(Id), version: 2 })]);
+	const changes = compareLocks(old, now).filter(({ affects }) => affects.includes('sagas'));
+	assert.deepEqual(
+		changes.map(({ contract, verdict, place }) => [contract, verdict, place]),
+		[
+			['things.v2', 'breaking', 'put.pieces'],
+			['things.v2', 'breaking', 'signals.decided'],
 		],
 	);
 });

@@ -9,6 +9,7 @@ import type {
 	LockedContract,
 	LockedEvent,
 	LockedOperation,
+	LockedSagas,
 } from './lock.ts';
 import type { Fit } from './rules.ts';
 import { type LockedUpcasters, type UpcasterChange, upcasterChanges } from './upcasters.ts';
@@ -29,6 +30,7 @@ export const parties = [
 	'subscribers',
 	'stored events',
 	'recorded results',
+	'sagas',
 ] as const;
 
 export type Party = (typeof parties)[number];
@@ -47,8 +49,8 @@ export interface ContractChange {
 
 /**
  * Compares two locks: a pure function. Evaluates each change for everyone who relies on the contracts: other services
- * and their waiting jobs, clients of REST, GraphQL and gRPC, subscribers, events in the log, and recorded results of
- * commands.
+ * and their waiting jobs, clients of REST, GraphQL and gRPC, subscribers, events in the log, recorded results of
+ * commands, and the signals and pieces of sagas.
  *
  * @param without Parties that do not exist, such as clients of gRPC where the gateway does not speak it.
  * @returns The changes by contract, the worst first.
@@ -126,6 +128,7 @@ function* contractFindings(
 		if (now !== undefined && predecessor !== undefined) yield* successorFindings(predecessor, now);
 		return;
 	}
+	yield* sagaFindings(old.sagas, now.sagas);
 	for (const [name, before, after] of pairsOf(old.operations, now.operations)) {
 		if (before === undefined) yield isNew(name);
 		else if (after === undefined) yield gone(name, callersOf(before));
@@ -144,9 +147,46 @@ function* contractFindings(
 
 /** Projections and event readers identify an event by its name, so a new major version still reads the stored events of the old one. */
 function* successorFindings(old: LockedContract, now: LockedContract): Iterable<Finding> {
+	// Sagas in flight continue in it, too.
+	if (old.sagas !== undefined) yield* sagaFindings(old.sagas, now.sagas);
 	for (const [name, before, after] of pairsOf(old.events, now.events)) {
 		if (before === undefined || after === undefined || before.reach !== undefined) continue;
 		yield* storedEventFindings({ old, now }, name, before, after);
+	}
+}
+
+const NO_SAGAS: LockedSagas = { signals: {}, pieces: [], $defs: {} };
+
+/** Stored signals and pieces travel from the old service to the new one, without upcasters. */
+function* sagaFindings(old = NO_SAGAS, now = NO_SAGAS): Iterable<Finding> {
+	const versions = { old: { $defs: old.$defs, fields: {} }, now: { $defs: now.$defs, fields: {} } };
+	for (const [name, before, after] of pairsOf(old.signals, now.signals)) {
+		const place = `signals.${name}`;
+		if (before === undefined) yield isNew(place);
+		else if (after === undefined) yield gone(place, ['sagas']);
+		else {
+			if (before.key !== after.key)
+				yield breaking(place, `key ${before.key ?? 'none'} → ${after.key ?? 'none'}`, ['sagas']);
+			yield* sagaValueFindings(versions, `${place}.data`);
+		}
+	}
+	for (const name of new Set([...old.pieces, ...now.pieces])) {
+		const place = `${name}.pieces`;
+		if (!old.pieces.includes(name)) yield isNew(place);
+		else if (!now.pieces.includes(name)) yield gone(place, ['sagas']);
+		else yield* sagaValueFindings(versions, place);
+	}
+}
+
+function* sagaValueFindings(versions: Versions, place: string): Iterable<Finding> {
+	const pair = { old: versions.old.$defs[place], now: versions.now.$defs[place] };
+	for (const difference of differencesOf(versions, place, pair)) {
+		const { forward, changesMeaning } = difference;
+		// The value is still read, but a field that is gone may have been renamed.
+		const isOpen = forward === 'drops' || changesMeaning;
+		yield* evaluateAll(difference, ['sagas'], () =>
+			isOpen ? 'undecidable' : verdictOf(forward, ['fits', 'omits']),
+		);
 	}
 }
 

@@ -4,7 +4,13 @@ import { declaredNumbersOf, numbersOf } from './field-numbers.ts';
 import { describeForm, type Form, formsOf, type LocatedSchema, labelOf, nameIn } from './forms.ts';
 import type { LockedContract } from './lock.ts';
 import { protocolKind } from './protocol-kinds.ts';
-import { changedRules, constantFits, type Fit, type RuleChange } from './rules.ts';
+import {
+	changedFileRules,
+	changedRules,
+	constantFits,
+	type Fit,
+	type RuleChange,
+} from './rules.ts';
 
 /** One difference between two versions of a schema, evaluated in both directions. */
 export interface Difference extends RuleChange {
@@ -183,7 +189,9 @@ class Comparison {
 			yield { place, text: `${old.type} → ${now.type}`, ...changedType(old.type, now.type) };
 			if (!isNumeric(old) || !isNumeric(now)) return;
 		}
-		for (const change of changedRules(old, now)) yield { place, ...change };
+		const ofFile = changedFileRules(old, now);
+		for (const change of ofFile ?? changedRules(old, now)) yield { place, ...change };
+		if (ofFile !== undefined) return;
 		yield* this.#compareLists(old, now, 'allOf', place);
 		if (old.type === 'array') yield* this.#compareItems(old, now, place);
 		if (old.type === 'object') yield* this.#compareFields(old, now, place);

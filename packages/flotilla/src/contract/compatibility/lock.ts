@@ -1,5 +1,6 @@
 import type { EventType } from '../compile-events.ts';
 import type { HttpOperation, Operation } from '../compile-operations.ts';
+import { compileSchema } from '../compile-schema.ts';
 import type { Contract } from '../contract.ts';
 import { definitionOf } from '../definition-of.ts';
 import { DATA, MAPS } from '../draft-07.ts';
@@ -44,6 +45,17 @@ export interface LockedContract {
 	readonly $defs: Readonly<Record<string, JsonSchema>>;
 	/** The fields of each object, in the order of their numbers. */
 	readonly fields: FieldTable;
+	/** Absent without signals and pieces. */
+	readonly sagas?: LockedSagas;
+}
+
+/** The values that sagas store. No protocol carries them, so their fields have no numbers. */
+export interface LockedSagas {
+	readonly signals: Readonly<Record<string, { readonly key?: string }>>;
+	/** The commands that stream pieces. */
+	readonly pieces: readonly string[];
+	/** `signals.decision.data`, `answer.pieces`, and the schemas with their own name. */
+	readonly $defs: Readonly<Record<string, JsonSchema>>;
 }
 
 export interface LockedOperation extends LockedUpcasters {
@@ -93,7 +105,7 @@ export function lockContracts(
 		const name = lockedName(contract);
 		const $defs = schemasOf(contract);
 		const fields = numberFields($defs, earlier?.contracts[name]?.fields ?? {});
-		return [name, { ...membersOf(contract), $defs, fields }];
+		return [name, { ...membersOf(contract), $defs, fields, ...sagasOf(contract) }];
 	});
 	return { ...earlier, lock: 1, contracts: Object.fromEntries(locked) };
 }
@@ -149,6 +161,25 @@ function schemasOf(contract: Contract): Readonly<Record<string, JsonSchema>> {
 	return lockSchemas(
 		travellingSchemas(contract, '').map(([name, { schema }]) => [name, schema.json]),
 	);
+}
+
+function sagasOf({ definition, operations }: Contract): Pick<LockedContract, 'sagas'> {
+	const signals = Object.entries(definition.signals ?? {});
+	const pieces = [...operations].flatMap(([name, { pieces }]) =>
+		pieces === undefined ? [] : [[name, pieces.json] as const],
+	);
+	if (signals.length + pieces.length === 0) return {};
+	const $defs = lockSchemas([
+		...pieces.map(([name, json]) => [`${name}.pieces`, json] as const),
+		...signals.map(([name, { data }]) => {
+			const json = data && compileSchema(`the signal '${name}'`, 'data', data).json;
+			return [`signals.${name}.data`, json ?? { type: 'null' }] as const;
+		}),
+	]);
+	const keys = signals.map(([name, { key }]) => [name, key === undefined ? {} : { key }]);
+	return {
+		sagas: { signals: Object.fromEntries(keys), pieces: pieces.map(([name]) => name), $defs },
+	};
 }
 
 /** Makes the `$defs` of a lock from schemas and their names. */

@@ -1,3 +1,5 @@
+import type { FileRules } from '../file-fields.ts';
+import { acceptsType } from '../file-names.ts';
 import type { JsonSchema } from '../schema.ts';
 import { ANNOTATIONS, type Form } from './forms.ts';
 
@@ -74,6 +76,22 @@ export function changedRules(old: Form, now: Form): readonly RuleChange[] {
 		),
 		...changedOthers(old.node, now.node),
 	];
+}
+
+/** Compares two `file()` schemas, whose fields follow from their rules. Returns `undefined` for other forms. */
+export function changedFileRules(old: Form, now: Form): readonly RuleChange[] | undefined {
+	const [before, after] = [old, now].map(({ node }) => node['x-file'] as FileRules | undefined);
+	if (before === undefined || after === undefined) return undefined;
+	const sizes = changedBound('maxBytes', [before.maxBytes, 0], [after.maxBytes, 0]);
+	const [forward, backward] = [typesFit(before, after), typesFit(after, before)];
+	if (forward === 'fits' && backward === 'fits') return sizes;
+	const show = ({ types }: FileRules): string => types?.join(' | ') ?? 'any';
+	return [...sizes, { text: `types ${show(before)} → ${show(after)}`, forward, backward }];
+}
+
+function typesFit({ types }: FileRules, expected: FileRules): Fit {
+	const isCovered = types?.every((type) => acceptsType(expected, type));
+	return (isCovered ?? expected.types === undefined) ? 'fits' : 'fails';
 }
 
 /** Whether a constant keeps the rules of a form. */

@@ -1,6 +1,8 @@
 import { type OutputInterface, wrapLanguageModel } from 'ai';
 import type { SagaStep, StreamingStep } from 'flotilla';
 import type { Bucket } from 'flotilla/bucket';
+import { mapSagaError } from 'flotilla/internal';
+import { isApprovalChecked, uncheckedApprovals } from './approval-check.ts';
 import { withFiles } from './file-part.ts';
 import {
 	checkOptions,
@@ -10,7 +12,13 @@ import {
 	type Steps,
 } from './journaled-step.ts';
 import type { Generated, Model, Params } from './provider-types.ts';
-import { checkOutputOption, checkUsable, isConstrained, type Reply } from './usable-response.ts';
+import {
+	checkOutputOption,
+	checkUsable,
+	finalIfNoOutput,
+	isConstrained,
+	type Reply,
+} from './usable-response.ts';
 
 /** A part of a provider's stream, such as `{ type: 'text-delta', id, delta }`. */
 export type ModelPart =
@@ -62,17 +70,22 @@ export function durableModel<Piece = never>(
 		throw new TypeError("`durableModel` needs a provider's model, such as `gateway('…')`.");
 	const { pieces, output, bucket, name = 'model', retry, ...others } = options;
 	const stepOptions = { ...others, name, retry: { maxAttempts: 20, ...retry } };
-	const request = <T extends Generated | readonly ModelPart[]>(
+	const request = async <T extends Generated | readonly ModelPart[]>(
 		params: Params,
 		send: (params: Params, step: StreamingStep<Piece>) => Promise<T>,
-	): Promise<T> =>
-		journaledStep(s, stepOptions, async (step) => {
+	): Promise<T> => {
+		const mayHideApproval = (params.tools ?? []).length > 0 && !isApprovalChecked();
+		const response = await journaledStep(s, stepOptions, async (step) => {
+			if (mayHideApproval) throw uncheckedApprovals();
 			await checkOutputOption(params, output);
 			const prompt = await withFiles(params.prompt, bucket);
 			const sent = await send(inStep({ ...params, prompt }, step), step).catch(rethrowClassified);
 			await checkUsable(replyOf(sent), params, output);
 			return sent;
 		});
+		if (replyOf(response).toolCalls.length > 0) mapSagaError(s, finalIfNoOutput);
+		return response;
+	};
 	return wrapLanguageModel({
 		model,
 		middleware: {

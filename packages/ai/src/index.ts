@@ -5,6 +5,7 @@
  */
 
 export { type ApprovalOptions, type ApprovalRequest, approval } from './approval.ts';
+export { approvalCheck } from './approval-check.ts';
 export {
 	type DurableModelOptions,
 	durableModel,

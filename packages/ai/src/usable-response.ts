@@ -1,7 +1,7 @@
 // The SDK rejects some responses only after the step has ended. Each replay would get the same response from the journal and
 // fail alike, so the step makes these checks first.
 
-import type { OutputInterface } from 'ai';
+import { NoObjectGeneratedError, NoOutputGeneratedError, type OutputInterface } from 'ai';
 import { finalError } from './journaled-step.ts';
 import type { Generated, Params } from './provider-types.ts';
 
@@ -49,6 +49,16 @@ export async function checkUsable(
 			throw finalError('FLOTILLA_OUTPUT_INVALID', subject, problem);
 		throw new Error(`${subject}: ${problem}`);
 	}
+}
+
+/** The step cannot reject a response with tool calls: a loop may end with one, as long as the saga does not read its output. */
+export function finalIfNoOutput(error: unknown): unknown {
+	if (!NoOutputGeneratedError.isInstance(error) && !NoObjectGeneratedError.isInstance(error))
+		return error;
+	const subject = 'The saga read the `output` of a loop that ended on a tool call';
+	// The causes of the error quote the response, which must not reach the log.
+	const remedy = `${error.message} Let \`stopWhen\` allow more steps, or check \`stoppedBy\` first, and retry the saga.`;
+	return finalError('FLOTILLA_OUTPUT_INVALID', subject, remedy);
 }
 
 function checkToolChoice({ toolCalls, finishReason }: Reply, { toolChoice }: Params): void {

@@ -9,7 +9,7 @@ export { errorMakers } from './call/error-makers.ts';
 export { type ExternalClient, type ExternalRequest, isSafeToRepeat } from './call/external-api.ts';
 export type { FileTransfers } from './call/files/file-transfers.ts';
 export { isUnrecorded } from './call/invalid-retry.ts';
-export { misuse } from './call/misuse.ts';
+export { mapSagaError, misuse } from './call/misuse.ts';
 export { isPending } from './call/pending-result.ts';
 export { isAdmissionRejection } from './call/retry.ts';
 export { bracketPairs, httpRequestOf } from './client/request.ts';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createOpenAICompatible } from '@ai-sdk/openai-compatible';
-import { durableModel, durableTools, filePart, stepOf } from '@flotilla/ai';
-import { generateText, isStepCount, Output, streamText, tool } from 'ai';
+import { approvalCheck, durableModel, durableTools, filePart, stepOf } from '@flotilla/ai';
+import { generateText, isStepCount, Output, streamText, ToolLoopAgent, tool } from 'ai';
 import { app, contract, type Environment, type Saga, service } from 'flotilla';
 import { adminClient, SagasAdmin } from 'flotilla/admin';
 import { bucket } from 'flotilla/bucket';
@@ -32,6 +32,7 @@ type Parts = Environment<typeof Shop, typeof needs, typeof bucket | typeof locks
 async function openShop(
 	replies: readonly (Reply | string)[],
 	agent: (parts: Parts) => PromiseLike<unknown>,
+	sagaStepAttempts = 1,
 ) {
 	const stack = new AsyncDisposableStack();
 	const replay = stack.use(new Replay());
@@ -60,7 +61,7 @@ async function openShop(
 	}));
 	const fleet = await replay.start(app('shop', [shop]), 'data', {
 		host: { ...nodeHost(), logs: replay.sink },
-		limits: { sagaStepAttempts: 1 },
+		limits: { sagaStepAttempts },
 	});
 	const sagas = adminClient(SagasAdmin, fleet);
 	return {
@@ -133,7 +134,73 @@ for (const [name, generate] of [
 		assert.match(toolResultsOf(shop.requests[1] ?? assert.fail()).join(), /tooMuch.*{"max":1000}/);
 		assert.doesNotMatch(JSON.stringify(shop.replay.logs), /max\W+1000/);
 	});
+
+	const pay = tool({ inputSchema: Order, execute: () => 'paid' });
+	const asking = { tools: { pay }, toolApproval: { pay: 'user-approval' } } as const;
+	for (const [way, options] of Object.entries({
+		'`toolApproval`': asking,
+		'`needsApproval`': { tools: { pay: { ...pay, needsApproval: true } } },
+		'hidden outputs': { ...asking, telemetry: { recordOutputs: false } },
+		'own integrations': { ...asking, telemetry: { integrations: [approvalCheck] } },
+	})) {
+		test(`${name}: an approval that nobody is asked for is failed work at once, with ${way}`, async () => {
+			let [runs, laterSteps, isFixed] = [0, 0, false];
+			const agent = async ({ s, model }: Parts) => {
+				runs++;
+				const common = { model: durableModel(s, model), stopWhen: isStepCount(2), prompt: 'Pay' };
+				const result = await generate({ ...common, ...(isFixed ? { tools: { pay } } : options) });
+				const text = await result.text;
+				await s.step('later', () => void laterSteps++);
+				return text;
+			};
+			await using shop = await openShop([[['pay', 'A']], ['Done.']], agent, 2);
+			await assert.rejects(shop.run(), failed(/nobody was asked/));
+			assert.deepEqual([runs, laterSteps], [1, 0]);
+			isFixed = true;
+			await shop.retry();
+			assert.deepEqual([await shop.run(), shop.requests.length], ['Done.', 2]);
+		});
+	}
+
+	test(`${name}: a loop may end on a tool call, but reading its output is failed work at once`, async () => {
+		let runs = 0;
+		const agent = async ({ s, model }: Parts) => {
+			runs++;
+			const common = { output, tools: { pay }, stopWhen: isStepCount(1), prompt: 'Pay' };
+			const result = await generate({ ...common, model: durableModel(s, model, { output }) });
+			await result.text;
+			await s.step('after the loop', () => {});
+			return result.output;
+		};
+		await using shop = await openShop([[['pay', 'A']]], agent, 2);
+		await assert.rejects(shop.run(), failed(/ended on a tool call/));
+		assert.equal(runs, 1);
+	});
 }
+
+test('an agent fails for an approval, unless it runs inside a step that reads the request', async () => {
+	const tools = { pay: tool({ inputSchema: Order, needsApproval: true, execute: () => 'paid' }) };
+	await using shop = await openShop([[['pay', 'A']]], async ({ s, model }) => {
+		const stop = async (model: ReturnType<typeof durableModel>) =>
+			(await new ToolLoopAgent({ model, tools }).generate({ prompt: 'Pay' })).stoppedBy;
+		assert.equal(await s.step('plain', () => stop(model)), 'approval');
+		return stop(durableModel(s, model));
+	});
+	await assert.rejects(shop.run(), failed(/nobody was asked/));
+	assert.equal(shop.requests.length, 2);
+});
+
+test('a request with tools is not sent if its telemetry would hide an approval', async () => {
+	for (const telemetry of [{ isEnabled: false }, { integrations: [] }]) {
+		await using shop = await openShop([['Hello.']], async ({ s, model }) => {
+			const common = { model: durableModel(s, model), telemetry, prompt: 'Pay' };
+			await generateText(common);
+			await generateText({ ...common, tools: { pay: tool({ inputSchema: Order }) } });
+		});
+		await assert.rejects(shop.run(), failed(/`approvalCheck`/));
+		assert.equal(shop.requests.length, 1);
+	}
+});
 
 test('an output that a token limit has cut short is not paid for again', async () => {
 	await using shop = await openShop(

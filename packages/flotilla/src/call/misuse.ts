@@ -9,3 +9,14 @@ export function misuse<E extends Error>(context: Context | undefined, error: E):
 	if (context instanceof CallContext) context.command?.onMisuse?.(error);
 	return error;
 }
+
+/** The member of a saga's handle behind `mapSagaError`. */
+export const errorMapKey: unique symbol = Symbol.for('flotilla.saga.mapError');
+
+/**
+ * Lets the adapter of a library replace an error with which the code of a saga fails in this attempt, such as to mark one that
+ * each replay would throw again. Declared errors and the errors of steps do not pass through `map`.
+ */
+export function mapSagaError(s: object, map: (error: unknown) => unknown): void {
+	Reflect.get(s, errorMapKey)?.(map);
+}

@@ -76,6 +76,7 @@ export class Attempt {
 	#ending: Ending | undefined;
 	/** The steps that have failed. As long as their outcome is unknown, nothing can be decided. */
 	readonly #failures: StepFailure[] = [];
+	#errorMaps: Set<(error: unknown) => unknown> | undefined;
 	#hasEntered = false;
 	#isOver = false;
 	#inFlight = 0;
@@ -101,7 +102,10 @@ export class Attempt {
 	async run(handler: () => unknown): Promise<Ending> {
 		Promise.try(handler).then(
 			(result) => this.end({ type: 'completed', result }),
-			(error) => this.end(isDeclaredError(error) ? { type: 'rejected', error } : failed(error)),
+			(error) =>
+				this.end(
+					isDeclaredError(error) ? { type: 'rejected', error } : failed(this.#mapped(error)),
+				),
 		);
 		this.#evaluateSoon();
 		const ending = await this.#ended.promise;
@@ -121,6 +125,16 @@ export class Attempt {
 		this.#hasEntered = true;
 		this.#parts.probe?.onEnter();
 		if (this.#held !== undefined) this.#evaluateSoon();
+	}
+
+	/** Implements `mapSagaError`. */
+	mapError(map: (error: unknown) => unknown): void {
+		this.#errorMaps ??= new Set();
+		this.#errorMaps.add(map);
+	}
+
+	#mapped(thrown: unknown): unknown {
+		return [...(this.#errorMaps ?? [])].reduce((error, map) => map(error), thrown);
 	}
 
 	/** Takes the first ending of the code, or its failure. */

@@ -1,4 +1,5 @@
 import type { CallContext } from '../../../call/call-context.ts';
+import { errorMapKey } from '../../../call/misuse.ts';
 import { currentContext } from '../../../context/current.ts';
 import { commandsByName, commandsByNeed } from '../../../contract/commands-by-name.ts';
 import type { Operation } from '../../../contract/compile-operations.ts';
@@ -90,6 +91,7 @@ function handleOf(
 	// Earlier releases numbered the sleeps of a saga, and its journal keeps these names.
 	const hasNumberedSleeps = saga.run === 0 && journal.find('sleep') !== undefined;
 	return {
+		[errorMapKey]: (map: (error: unknown) => unknown) => attempt.mapError(map),
 		step: (name: string, run: (step: SagaStep) => unknown, options: GivenOptions = {}) => {
 			check(name, 'A step did not run');
 			const codeDigest = (): number => parts.digests.of(code, run);

@@ -16,4 +16,5 @@ export {
 export { nodeHttp } from './node-http.ts';
 export { type Bound, malformed, tooLarge, unsupported } from './rejections.ts';
 export { hasBody, isHandshake, malformedHead, type RequestHead } from './request-head.ts';
+export { retryAfterMsOf } from './retry-after.ts';
 export { takeWholeBody } from './whole-body.ts';

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { chmodSync, statSync, writeFileSync } from 'node:fs';
-import { connect } from 'node:net';
+import { createServer } from 'node:http';
+import { type AddressInfo, connect } from 'node:net';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { gzipSync } from 'node:zlib';
@@ -187,6 +188,33 @@ test('telemetry waits for an unavailable collector, and distinguishes failures f
 		{ latencyMs: 60_000, reached: 2 / 3 },
 	]);
 	assert.equal(records.filter(({ message }) => message.includes('collector')).length, 1);
+});
+
+test('spans that a receiver rejects are counted and reported, and a throttled signal waits', async () => {
+	using directory = scratch();
+	const seen = { logs: 0, metrics: '' };
+	// partial_success { rejected_spans: 1, error_message: "over quota" }
+	const partial = Buffer.from([0x0a, 14, 0x08, 1, 0x12, 10, ...Buffer.from('over quota')]);
+	await using receiver = createServer(async (request, response) => {
+		const body = Buffer.concat(await request.toArray());
+		if (request.url === '/v1/metrics') seen.metrics += body.toString('latin1');
+		if (request.url !== '/v1/logs')
+			return void response.end(request.url === '/v1/traces' ? partial : 'OK');
+		seen.logs++;
+		response.writeHead(429, { 'retry-after': '600' }).end();
+	}).listen(0, '127.0.0.1');
+	await once(receiver, 'listening');
+	const url = `http://127.0.0.1:${(receiver.address() as AddressInfo).port}`;
+	const records: LogRecord[] = [];
+	await using fleet = await runStock(directory.path, openTelemetry({ url }), records);
+	await fleet.client(Stock).count({ sku: 'tea' });
+	await until(
+		async () =>
+			seen.logs > 0 && records.some(({ fields }) => /over quota|429/.test(String(fields.error))),
+	);
+	await fleet.close();
+	assert.equal(seen.logs, 1);
+	assert.match(seen.metrics, /flotilla\.telemetry\.dropped/);
 });
 
 test('a collector that never responds holds up neither calls nor the end of a process', async () => {

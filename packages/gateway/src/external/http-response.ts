@@ -1,3 +1,4 @@
+import { retryAfterMsOf } from '@flotilla/http';
 import { DeclaredError } from 'flotilla';
 import {
 	type HttpOperation,
@@ -95,11 +96,4 @@ async function declaredErrorOf(
 			return new DeclaredError(address, error.code, data);
 	}
 	return undefined;
-}
-
-/** RFC 9110, section 10.2.3. */
-function retryAfterMsOf(header: string | null): number | undefined {
-	if (header === null) return undefined;
-	const ms = /^\d{1,9}$/.test(header) ? Number(header) * 1_000 : Date.parse(header) - Date.now();
-	return ms >= 0 ? ms : undefined;
 }

@@ -99,8 +99,9 @@ async function bind({
 
 function parcelOf(batch: Batch, thread: StoreThread): ExportBatch {
 	const { spans, lines, metrics } = batch;
+	const count = spans.shapeOf.length + lines.length + metrics.length;
 	return {
-		count: spans.shapeOf.length + lines.length + metrics.length,
+		count,
 		sizeBytes: bytesOf(spans) + JSON.stringify([lines, metrics]).length,
 		send: async (waitedMs) => {
 			try {
@@ -108,7 +109,7 @@ function parcelOf(batch: Batch, thread: StoreThread): ExportBatch {
 				return undefined;
 			} catch (error) {
 				if (isFlotillaError(error, 'FLOTILLA_UNAVAILABLE')) throw error;
-				return String(error);
+				return { reason: String(error), rejectedCount: count };
 			}
 		},
 	};

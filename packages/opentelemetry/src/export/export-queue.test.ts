@@ -46,3 +46,35 @@ test('the limit holds although a slow collector accepts batches that were droppe
 		assert.equal(sent, 32);
 	}
 });
+
+test('a throttled signal waits as long as it was told, also at the end, and holds up no other', async () => {
+	let nowMs = 0;
+	const sent: string[] = [];
+	const queue = new ExportQueue({
+		clock: { monotonicMs: () => nowMs },
+		dropped: () => assert.fail(),
+		warn: () => {},
+	});
+	for (; nowMs <= 40_000; nowMs += 10_000) {
+		for (const signal of ['traces', 'logs']) {
+			const batch = nowMs / 1_000;
+			const send = async () => {
+				sent.push(`${signal} ${batch} at ${nowMs / 1_000}`);
+				const isThrottled = signal === 'traces' && nowMs !== 30_000;
+				return isThrottled ? { reason: 'quota', retryAfterMs: 30_000 } : undefined;
+			};
+			queue.add({ signal, sizeBytes: 1, count: 1, send });
+		}
+		await queue.send();
+	}
+	await queue.close();
+	assert.deepEqual(Object.groupBy(sent, (one) => one.split(' ')[0] as string).traces, [
+		'traces 0 at 0',
+		...[0, 10, 20, 30].map((batch) => `traces ${batch} at 30`),
+		'traces 40 at 40',
+	]);
+	assert.deepEqual(
+		sent.filter((one) => one.startsWith('logs')),
+		[0, 10, 20, 30, 40].map((at) => `logs ${at} at ${at}`),
+	);
+});

@@ -7,9 +7,17 @@ export interface ExportBatch {
 	readonly sizeBytes: number;
 	/** The number of its spans, lines and metrics. */
 	readonly count: number;
-	/** Resolves with the reason if the collector rejects it permanently. Throws if another attempt may succeed. */
-	send(waitedMs: number, signal: AbortSignal): Promise<string | undefined>;
+	/** A collector throttles each signal of OTLP by itself. */
+	readonly signal?: string;
+	/** Resolves with `undefined` if the collector has taken all of it. Throws if another attempt may succeed. */
+	send(waitedMs: number, signal: AbortSignal): Promise<Objection | undefined>;
 }
+
+/** The collector has rejected some items for good, or wants none of this signal for a time. */
+export type Objection = { readonly reason: string } & (
+	| { readonly rejectedCount: number }
+	| { readonly retryAfterMs: number }
+);
 
 interface QueueParts {
 	readonly clock: Pick<Clock, 'monotonicMs'>;
@@ -19,12 +27,15 @@ interface QueueParts {
 }
 
 const backoffMaxMs = 5_000;
+/** A wrong date in `Retry-After` must not end the export for good. */
+const throttleMaxMs = 3_600_000;
 const warnEveryMs = 60_000;
 
 /** Sends batches in order, and keeps the newest ones while the collector is unavailable. */
 export class ExportQueue {
 	readonly #parts: QueueParts;
 	readonly #waiting = new Map<ExportBatch, number>();
+	readonly #throttledUntilMs = new Map<string | undefined, number>();
 	readonly #closed = new AbortController();
 	#sizeBytes = 0;
 	#sending: Promise<void> | undefined;
@@ -55,7 +66,7 @@ export class ExportQueue {
 		await this.#sending;
 	}
 
-	/** Makes a last attempt of limited length. */
+	/** Makes a last attempt of limited length, except for a signal that is throttled. */
 	async close(): Promise<void> {
 		this.#backoffUntilMs = 0;
 		const timer = setTimeout(() => this.#closed.abort(), limits.exportCloseMs);
@@ -64,22 +75,31 @@ export class ExportQueue {
 	}
 
 	async #sendAll(): Promise<void> {
-		const { clock, dropped } = this.#parts;
+		const { clock } = this.#parts;
 		try {
 			for (const [parcel, sinceMs] of this.#waiting) {
-				const rejection = await parcel.send(clock.monotonicMs() - sinceMs, this.#closed.signal);
-				this.#remove(parcel);
-				if (rejection === undefined) this.#failures = 0;
-				else {
-					dropped('rejected', parcel.count);
-					this.#failed(rejection);
-				}
+				if (clock.monotonicMs() < (this.#throttledUntilMs.get(parcel.signal) ?? 0)) continue;
+				const objection = await parcel.send(clock.monotonicMs() - sinceMs, this.#closed.signal);
+				this.#settle(parcel, objection);
 			}
 		} catch (error) {
 			this.#failed(String((error as Error).cause ?? error));
 			const delayMs = backoffMs(this.#failures + 1, limits.exportMs, backoffMaxMs);
 			this.#backoffUntilMs = clock.monotonicMs() + delayMs * Math.random();
 		}
+	}
+
+	#settle(parcel: ExportBatch, objection: Objection | undefined): void {
+		const { clock, dropped } = this.#parts;
+		if (objection === undefined) this.#failures = 0;
+		else this.#failed(objection.reason);
+		if (objection !== undefined && 'retryAfterMs' in objection) {
+			const delayMs = Math.min(Math.max(objection.retryAfterMs, limits.exportMs), throttleMaxMs);
+			this.#throttledUntilMs.set(parcel.signal, clock.monotonicMs() + delayMs);
+			return;
+		}
+		this.#remove(parcel);
+		if (objection?.rejectedCount) dropped('rejected', objection.rejectedCount);
 	}
 
 	#failed(error: string): void {

@@ -1,11 +1,13 @@
+import { retryAfterMsOf } from '@flotilla/http';
 import { FlotillaError } from 'flotilla';
 import type { FeatureFactory } from 'flotilla/feature';
 import { rejectUnknownOptions } from 'flotilla/internal';
 import { limits } from '../limits.ts';
-import { waitedHeader } from '../otlp/messages.ts';
+import { decode } from '../otlp/codec.ts';
+import { type Message, waitedHeader } from '../otlp/messages.ts';
 import { type WrittenRequest, writeRequests } from '../otlp/write-requests.ts';
 import { webUrl } from '../web-url.ts';
-import type { ExportBatch } from './export-queue.ts';
+import type { ExportBatch, Objection } from './export-queue.ts';
 import { exporter } from './exporter.ts';
 import type { RunIdentity } from './recording.ts';
 
@@ -38,6 +40,7 @@ export function openTelemetry(options: OpenTelemetryOptions): FeatureFactory {
 	const { origin, pathname, search } = webUrl('the collector', options.url);
 	const headers = { ...headersOf(options), 'content-type': 'application/x-protobuf' };
 	const parcelOf = ({ signal, body, count }: WrittenRequest): ExportBatch => ({
+		signal,
 		count,
 		sizeBytes: body.buffer.byteLength,
 		send: async (waitedMs, closed) => {
@@ -50,14 +53,30 @@ export function openTelemetry(options: OpenTelemetryOptions): FeatureFactory {
 					signal: AbortSignal.any([closed, AbortSignal.timeout(limits.requestMs)]),
 				},
 			);
+			if (response.ok) return partialRejection(response, `${origin} rejected a part of ${signal}`);
 			await response.body?.cancel();
-			if (response.ok) return undefined;
-			const rejection = `${origin} responded to ${signal} with ${response.status}.`;
-			if (retryable.includes(response.status)) throw new Error(rejection);
-			return rejection;
+			const reason = `${origin} responded to ${signal} with ${response.status}.`;
+			if (!retryable.includes(response.status)) return { reason, rejectedCount: count };
+			const retryAfterMs = retryAfterMsOf(response.headers.get('retry-after'));
+			if (retryAfterMs === undefined) throw new Error(reason);
+			return { reason, retryAfterMs };
 		},
 	});
 	return (parts) => exporter(parts, options, (batch) => writeRequests(batch).map(parcelOf));
+}
+
+/** @see OTLP 1.x, "Partial Success". The request must not be sent again, also if its response is unreadable. */
+async function partialRejection(
+	response: Response,
+	subject: string,
+): Promise<Objection | undefined> {
+	const { partialSuccess: { rejected = 0, errorMessage = '' } = {} } = await response
+		.bytes()
+		.then((bytes) => decode('Response', bytes))
+		.catch((): Message<'Response'> => ({}));
+	const rejectedCount = Math.max(0, Number(rejected));
+	if (rejectedCount === 0) return undefined;
+	return { reason: `${subject}: ${errorMessage.slice(0, 500)}`, rejectedCount };
 }
 
 function headersOf({ headers }: OpenTelemetryOptions): Record<string, string> {

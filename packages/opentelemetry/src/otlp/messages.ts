@@ -33,6 +33,10 @@ export const messages = {
 	/** The `Status` of google.rpc, which is the body of an error response, has its message in the same place. */
 	Status: { message: [2, 'string'], code: [3, 'int64'] },
 
+	/** The responses of all three signals have this form. */
+	Response: { partialSuccess: [1, 'PartialSuccess'] },
+	PartialSuccess: { rejected: [1, 'int64'], errorMessage: [2, 'string'] },
+
 	logs: { resourceLogs: [1, 'ResourceLogs[]'] },
 	ResourceLogs: { resource: [1, 'Resource'], scopeLogs: [2, 'ScopeLogs[]'] },
 	ScopeLogs: { logRecords: [2, 'LogRecord[]'] },

@@ -18,17 +18,19 @@ suite('the page of the interface', { skip: noBrowser }, () => {
 		return JSON.parse(text);
 	}
 
-	/** Registers and signs in a customer with the forms of the page. */
-	async function signIn(page: Page, email: string): Promise<void> {
-		const body = { email, password: 'analytical engine' };
+	/** Sends the form of an operation as the page has filled it in. */
+	async function sendExample(page: Page, operation: string, status: string): Promise<void> {
+		await choose(page, operation);
+		await send(page);
+		await onResponse(page, status);
+	}
+
+	/** Signs in the customer of the examples, whom only the first call registers. */
+	async function signIn(page: Page): Promise<void> {
 		await choose(page, 'users.register');
-		await page.getByLabel('Body application/json').fill(JSON.stringify({ ...body, name: 'Ada' }));
-		await send(page);
-		await onResponse(page, '201');
-		await choose(page, 'users.signIn');
-		await page.getByLabel('Body application/json').fill(JSON.stringify(body));
-		await send(page);
-		await onResponse(page, '201');
+		await page.getByLabel('Idempotency-Key').fill('ada');
+		await sendExample(page, 'users.register', '201');
+		await sendExample(page, 'users.signIn', '201');
 		await page.getByRole('button', { name: 'Use its token from now on' }).click();
 		await page.getByRole('button', { name: 'Token set' }).waitFor();
 	}
@@ -107,14 +109,14 @@ suite('the page of the interface', { skip: noBrowser }, () => {
 		await main.getByText('data object').first().click();
 		await main.getByText('skus array of string').waitFor();
 		const body = await tab.page.getByLabel('Body application/json').inputValue();
-		assert.deepEqual(JSON.parse(body), { lines: [{ sku: 'sku', quantity: 1 }] });
+		assert.deepEqual(JSON.parse(body), { lines: [{ sku: 'COF-002', quantity: 1 }] });
 	});
 
 	test('a customer registers, signs in, orders and watches the order with the forms', async () => {
 		await using tab = await api.open();
 		const { page } = tab;
 		await titled(page, 'shop');
-		await signIn(page, 'ada@example.com');
+		await signIn(page);
 
 		await choose(page, 'orders.place');
 		await page.getByLabel('Idempotency-Key').waitFor();
@@ -157,6 +159,55 @@ suite('the page of the interface', { skip: noBrowser }, () => {
 		assert.match(await page.locator('.events li').first().innerText(), /^2\s[\s\S]*"cancelled"/);
 	});
 
+	test('the examples run as given, a double click sends once, and a session uses its cookie', async () => {
+		await using tab = await api.open('orders.place');
+		const { page } = tab;
+		await page.locator('.try-it').getByText('in the file operator-token').waitFor();
+		await page.locator('.try-it').getByRole('link', { name: 'users.signIn' }).click();
+		await titled(page, 'users.signIn');
+		await signIn(page);
+
+		await choose(page, 'orders.place');
+		let orders = 0;
+		const held = Promise.withResolvers<void>();
+		await page.route('**/v1/orders', async (route) => {
+			orders++;
+			await held.promise;
+			await route.continue();
+		});
+		const button = page.getByRole('button', { name: 'Send' });
+		await button.click();
+		await button.press('Enter');
+		held.resolve();
+		await onResponse(page, '201');
+		// The second click of a double click may come after the response.
+		await button.dispatchEvent('click', { detail: 2 });
+		await sendExample(page, 'products.get', '200');
+		assert.equal(orders, 1);
+
+		await sendExample(page, 'visits.setQuantity', '204');
+		await sendExample(page, 'visits.countView', '200');
+		await sendExample(page, 'wallets.redeem', '422');
+		assert.equal((await respond(page)).code, 'invalidCard', 'only an issued card has a value');
+		await sendExample(page, 'cards.issue', '403');
+		assert.doesNotMatch(await page.locator('.problem strong').innerText(), /mesh|instance/);
+
+		await sendExample(page, 'users.renew', '200');
+		assert.ok('token' in (await respond(page)));
+		await sendExample(page, 'users.signOut', '204');
+		await sendExample(page, 'users.renew', '200');
+		await page
+			.getByRole('region', { name: 'Body of the response' })
+			.getByText(/^\{\s*\}$/)
+			.waitFor();
+
+		await page.clock.install();
+		await page.reload();
+		await page.getByRole('button', { name: 'Token set' }).waitFor();
+		await page.clock.fastForward('11:00');
+		await page.getByRole('button', { name: 'Token expired' }).waitFor();
+	});
+
 	test('invalid fields have a message, and rejections name their fields', async () => {
 		await using tab = await api.open();
 		const { page } = tab;
@@ -170,6 +221,7 @@ suite('the page of the interface', { skip: noBrowser }, () => {
 		await send(page);
 		await onResponse(page, '401');
 		await page.locator('.problem').getByText('no valid credentials').waitFor();
+		assert.doesNotMatch(await page.locator('.problem').innerText(), /fleet|instance/);
 
 		await choose(page, 'users.register');
 		const body = page.getByLabel('Body application/json');
@@ -211,6 +263,7 @@ suite('the page of the interface', { skip: noBrowser }, () => {
 		const secured = page.waitForRequest('**/v1/orders');
 		await send(page);
 		assert.equal((await secured).headers().authorization, 'Bearer abc.def');
+		await page.getByRole('button', { name: 'Token rejected' }).waitFor();
 		await page.reload();
 		await page.getByRole('button', { name: 'Token set' }).click();
 		await page.getByRole('button', { name: 'Forget it' }).click();
@@ -238,7 +291,7 @@ suite('the page of the interface', { skip: noBrowser }, () => {
 		assert.equal(registered.email, body.email);
 		const flotilla = await page.locator('.line code').nth(1).innerText();
 		assert.match(flotilla, /^npx flotilla call users\.register '\{"email":"o'\\''neill/);
-		assert.match(flotilla, / --idempotency-key 'a b'$/);
+		assert.ok(flotilla.endsWith(` --url ${api.url} --idempotency-key 'a b'`), flotilla);
 	});
 
 	test('everything can be done with the keyboard, and the focus is seen', async () => {
@@ -277,7 +330,8 @@ suite('the page of the interface', { skip: noBrowser }, () => {
 			places.toSorted((a, b) => a - b),
 		);
 		await page.getByLabel('sku path').focus();
-		await page.keyboard.type('COF-002');
+		await page.keyboard.press('Control+A');
+		await page.keyboard.type('COF-001');
 		await page.keyboard.press('Enter');
 		await onResponse(page, '200');
 	});

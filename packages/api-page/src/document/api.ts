@@ -82,6 +82,8 @@ export interface Operation {
 	readonly summary: string;
 	/** The scopes that a caller needs; `undefined` for public operations. */
 	readonly scopes: readonly string[] | undefined;
+	/** Whether it reads or sets a cookie. */
+	readonly usesCookie: boolean;
 	readonly parameters: readonly Parameter[];
 	readonly body: Body | undefined;
 	readonly responses: readonly PossibleResponse[];
@@ -175,6 +177,11 @@ function readOperation(
 		path,
 		summary,
 		scopes: way && Object.values(way).flat(),
+		usesCookie:
+			parameters.some((one) => one.in === 'cookie') ||
+			Object.values(responses).some(({ headers = {} }) =>
+				Object.keys(headers).some((name) => /^set-cookie$/i.test(name)),
+			),
 		parameters: parameters.flatMap(({ in: place, required, description = '', ...parameter }) =>
 			// Browsers send cookies by themselves.
 			place === 'cookie'

@@ -16,7 +16,7 @@ function tokenWord(source: TokenSource): string {
 
 /** Formats a request as a curl command. */
 export function curlLine(
-	{ method, path, headers, body }: PreparedRequest,
+	{ method, path, headers, body, usesCookie }: PreparedRequest,
 	origin: string,
 	{
 		tokenSource,
@@ -31,6 +31,7 @@ export function curlLine(
 	for (const [name, value] of Object.entries(headers))
 		words.push('-H', quoted(`${name}: ${value}`));
 	if (tokenSource !== undefined) words.push('-H', tokenWord(tokenSource));
+	if (usesCookie) words.push('-b cookies.txt -c cookies.txt');
 	if (body !== undefined) words.push('-d', quoted(laidOut(body, 0)));
 	return words.join(' ');
 }
@@ -39,10 +40,11 @@ export function curlLine(
 export function flotillaLine(
 	{ id, scopes }: Operation,
 	input: JsonObject,
-	{ headers }: PreparedRequest,
+	{ origin, headers }: { readonly origin: string } & Pick<PreparedRequest, 'headers'>,
 ): string {
 	const words = ['npx flotilla call', id];
 	if (Object.keys(input).length > 0) words.push(quoted(JSON.stringify(input)));
+	words.push('--url', quoted(origin));
 	const key = headers['idempotency-key'];
 	if (key !== undefined) words.push('--idempotency-key', quoted(key));
 	if (scopes !== undefined) words.push('--token', '"$TOKEN"');

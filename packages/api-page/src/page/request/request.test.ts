@@ -24,6 +24,7 @@ const rename: Operation = {
 	path: '/things/{id}',
 	summary: 'Rename',
 	scopes: ['user'],
+	usesCookie: false,
 	parameters: [
 		parameter('id', 'path', { type: 'integer' }),
 		parameter('tag', 'query', { type: 'array', items: { type: 'string' } }),
@@ -89,14 +90,18 @@ test('the line for curl is what any shell sends', () => {
 		curlLine(watch, origin, { tokenSource: undefined, isStream: true }),
 		'curl -N http://127.0.0.1:8080/watch',
 	);
+	assert.equal(
+		curlLine({ ...watch, usesCookie: true }, origin, { tokenSource: undefined, isStream: false }),
+		'curl http://127.0.0.1:8080/watch -b cookies.txt -c cookies.txt',
+	);
 });
 
 test('the line for flotilla has the whole input, with numbers as numbers', () => {
 	const input = inputOf(rename, filled, {});
 	assert.deepEqual(input, { id: 7, tag: ['a b', 'c&d'], name: "it's" });
 	assert.equal(
-		flotillaLine(rename, input, requestOf(rename, filled, {})),
+		flotillaLine(rename, input, { ...requestOf(rename, filled, {}), origin: 'http://[::1]:80' }),
 		String.raw`npx flotilla call things.rename '{"id":7,"tag":["a b","c&d"],"name":"it'\''s"}' ` +
-			`--idempotency-key 'k 1' --token "$TOKEN"`,
+			`--url 'http://[::1]:80' --idempotency-key 'k 1' --token "$TOKEN"`,
 	);
 });

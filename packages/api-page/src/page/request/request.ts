@@ -16,6 +16,8 @@ export interface PreparedRequest {
 	readonly path: string;
 	readonly headers: Readonly<Record<string, string>>;
 	readonly body: string | undefined;
+	/** Whether the browser sends its cookies, and keeps those of the response. */
+	readonly usesCookie?: true;
 }
 
 export const keyOf = ({ place, name }: Parameter): string => `${place}:${name}`;
@@ -68,7 +70,7 @@ function jsonProblem(text: string): string | undefined {
 }
 
 export function requestOf(
-	{ method, path, parameters, body }: Operation,
+	{ method, path, parameters, body, usesCookie }: Operation,
 	inputs: Inputs,
 	document: JsonObject,
 ): PreparedRequest {
@@ -93,7 +95,13 @@ export function requestOf(
 	const sent = body === undefined || inputs.body.trim() === '' ? undefined : inputs.body;
 	if (sent !== undefined) headers['content-type'] = 'application/json';
 	const search = query.length === 0 ? '' : `?${query.join('&')}`;
-	return { method, path: `${filled}${search}`, headers, body: sent };
+	return {
+		method,
+		path: `${filled}${search}`,
+		headers,
+		body: sent,
+		...(usesCookie && { usesCookie }),
+	};
 }
 
 /** Whether a parameter accepts several values. The form has one line for each. */

@@ -63,7 +63,7 @@ export async function send(
 			...(request.body !== undefined && { body: request.body }),
 			signal,
 			cache: 'no-store',
-			credentials: tokenSource.cookie === undefined ? 'omit' : 'same-origin',
+			credentials: request.usesCookie || tokenSource.cookie !== undefined ? 'same-origin' : 'omit',
 			// Following it would show the response of another request, and could take the token to another server.
 			redirect: 'manual',
 		});

@@ -1,6 +1,8 @@
 import { type Signal, signal } from '@preact/signals';
 import type { Api, Operation } from '../../document/api.ts';
 import { exampleOf } from '../../document/example.ts';
+import { listOf } from '../../document/json.ts';
+import { flatten } from '../../document/schema.ts';
 import { type Inputs, keyOf } from '../request/request.ts';
 import { Sender } from './sender.ts';
 
@@ -17,8 +19,14 @@ export class Trial {
 		const { body, parameters } = operation;
 		const example = body && exampleOf(body.schema, api.document);
 		this.example = example === undefined ? '' : JSON.stringify(example, null, 2);
-		const constants = parameters.filter(({ constant }) => constant !== undefined);
-		const values = Object.fromEntries(constants.map((one) => [keyOf(one), one.constant ?? '']));
+		const values = Object.fromEntries(
+			parameters.map((one) => {
+				const [given = ''] = one.isRequired
+					? listOf(flatten(one.schema, api.document).examples)
+					: [];
+				return [keyOf(one), one.constant ?? String(given)];
+			}),
+		);
 		this.inputs = signal({ values, body: this.example });
 	}
 

@@ -12,7 +12,7 @@ import {
 	textOf,
 } from '../../document/json.ts';
 import type { HttpResult, Progress } from '../request/sending.ts';
-import { token } from '../state/token.ts';
+import { TOKEN_FIELDS, token } from '../state/token.ts';
 import { Branch } from './branch.tsx';
 import { CopyButton } from './copy-button.tsx';
 import { JsonText } from './json-text.tsx';
@@ -154,7 +154,7 @@ function ProblemDocument({ json }: { readonly json: JsonObject }): JSX.Element {
 function TokenFound({ json }: { readonly json: Json | undefined }) {
 	// GraphQL returns its results by field, in `data`.
 	const responses = [json, ...Object.values(objectOf(objectOf(json).data))].map(objectOf);
-	const tokens = responses.flatMap((one) => [one.token, one.accessToken, one.access_token]);
+	const tokens = responses.flatMap((one) => TOKEN_FIELDS.map((field) => one[field]));
 	const found = tokens.map(textOf).find((text) => text !== '') ?? '';
 	if (found === '') return null;
 	return (

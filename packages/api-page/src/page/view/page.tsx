@@ -3,7 +3,7 @@ import type { JSX } from 'preact';
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
 import { colourScheme, toggleColourScheme } from '../state/colour-scheme.ts';
 import { isGraphql, loadApi, loaded, selected } from '../state/loaded-api.ts';
-import { isAskingForToken, token } from '../state/token.ts';
+import { isAskingForToken, token, tokenState } from '../state/token.ts';
 import type { GraphqlPage } from './graphql.tsx';
 import { Icon } from './icons.tsx';
 import { OperationPage } from './operation.tsx';
@@ -88,13 +88,13 @@ function Top({ skip }: { readonly skip: () => void }): JSX.Element {
 			<div class="tools">
 				<button
 					type="button"
-					class={token.value === '' ? 'quiet' : 'quiet has-token'}
+					class={token.value !== '' && tokenState.value === 'set' ? 'quiet has-token' : 'quiet'}
 					onClick={() => {
 						isAskingForToken.value = true;
 					}}
 				>
 					<Icon name="key" />
-					{token.value === '' ? 'Set token' : 'Token set'}
+					{token.value === '' ? 'Set token' : `Token ${tokenState.value}`}
 				</button>
 				<button type="button" class="quiet" onClick={toggleColourScheme}>
 					<Icon name={other === 'dark' ? 'moon' : 'sun'} />

@@ -3,12 +3,12 @@ import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { Api, Operation } from '../../document/api.ts';
 import { curlLine, flotillaLine } from '../request/command-lines.ts';
 import { inputOf, keyOf, problemsOf, requestOf } from '../request/request.ts';
-import { isAskingForToken, token } from '../state/token.ts';
 import { trialOf } from '../state/trial.ts';
 import { CopyButton } from './copy-button.tsx';
 import { BodyField, ParameterField } from './fields.tsx';
 import { Outcome } from './outcome.tsx';
 import { SendButtons } from './send-buttons.tsx';
+import { TokenWanted } from './token-wanted.tsx';
 
 export interface OperationProps {
 	readonly operation: Operation;
@@ -48,31 +48,12 @@ export function TryIt({ operation, api }: OperationProps): JSX.Element {
 					/>
 				))}
 				{operation.body !== undefined && <BodyField trial={trial} problem={problems.get('body')} />}
-				{operation.scopes !== undefined &&
-					api.tokenSource.cookie === undefined &&
-					token.value === '' && <TokenWanted />}
+				{operation.scopes !== undefined && <TokenWanted api={api} />}
 				<SendButtons sender={trial.sender} />
 			</form>
 			<Outcome progress={trial.sender.progress} />
 			<CommandLines operation={operation} api={api} />
 		</section>
-	);
-}
-
-function TokenWanted(): JSX.Element {
-	return (
-		<p class="note">
-			It wants a token, and none is set.{' '}
-			<button
-				type="button"
-				class="link"
-				onClick={() => {
-					isAskingForToken.value = true;
-				}}
-			>
-				Set one
-			</button>
-		</p>
 	);
 }
 
@@ -89,7 +70,8 @@ function CommandLines({ operation, api }: OperationProps): JSX.Element {
 		tokenSource: withToken ? api.tokenSource : undefined,
 		isStream,
 	});
-	const flotilla = flotillaLine(operation, inputOf(operation, inputs, api.document), request);
+	const input = inputOf(operation, inputs, api.document);
+	const flotilla = flotillaLine(operation, input, { ...request, origin: location.origin });
 	return (
 		<section class="lines" aria-labelledby="terminal">
 			<h3 id="terminal">In a terminal</h3>

@@ -23,6 +23,12 @@ export interface Problem {
 
 const TYPE = 'urn:flotilla:error:';
 
+/** For the codes whose entry in the error table also has causes between instances, which mean nothing to a client. */
+const titles: Readonly<Record<string, string>> = {
+	FLOTILLA_UNAUTHENTICATED: 'The credentials are missing or invalid.',
+	FLOTILLA_FORBIDDEN: 'The caller lacks the permission for this request.',
+};
+
 /**
  * Converts an error for outside callers. Declared errors and rejections by the platform are shown in full; a
  * bug is reported only with the request id, by which the logs explain it.
@@ -63,7 +69,7 @@ export function problemOf(
 	const shown = status === 499 ? 503 : status;
 	const problem = {
 		type: TYPE + code,
-		title: when,
+		title: titles[code] ?? when,
 		status: shown,
 		detail,
 		code,

@@ -52,8 +52,8 @@ export const blindBugs: readonly Mutant[] = [
 		file: 'examples/shop/payments/src/service.ts',
 		changes: [
 			[
-				"\tif (state === 'declined') return state;\n\tconst creditMinor =\n\t\tuserId === undefined ? 0 : await spendCredit(t, { orderId, userId, amountMinor });\n",
-				"\tconst creditMinor =\n\t\tuserId === undefined ? 0 : await spendCredit(t, { orderId, userId, amountMinor });\n\tif (state === 'declined') return state;\n",
+				"\tif (state === 'declined') return state;\n\tif (userId !== undefined) await spendCredit(t, { orderId, userId, amountMinor: creditMinor });\n",
+				"\tif (userId !== undefined) await spendCredit(t, { orderId, userId, amountMinor: creditMinor });\n\tif (state === 'declined') return state;\n",
 			],
 		],
 		simulations: ['credit pays only for confirmed orders'],

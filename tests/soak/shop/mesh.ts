@@ -8,6 +8,7 @@ const policy: MeshPolicy = mesh({
 		...shop.allow.filter(({ from }) => from !== 'recommendations'),
 		{ from: 'mailer', to: 'orders', operations: ['get'], events: true, vouches: true },
 		{ from: 'mailer', to: 'users', operations: ['get'], vouches: true },
+		{ from: 'mailer', to: 'payments', operations: ['paid'], vouches: true },
 		{ from: 'mailer', to: 'payments', operations: ['ledger'] },
 	],
 });

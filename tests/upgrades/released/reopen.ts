@@ -98,6 +98,8 @@ export function reopenEachShop(): void {
 
 			const repeated = (await order(url, token, 'first')).body;
 			assert.deepEqual([repeated.status, repeated.total.amountMinor], ['confirmed', 2_300]);
+			const paid = await askAt(url, `GET /v1/orders/${repeated.id}/payment`, { token });
+			assert.deepEqual([paid.body.credit.amountMinor, paid.body.cash.amountMinor], [0, 2_300]);
 			assert.equal(await available(), 1_298);
 			const second = (await order(url, token, 'second')).body;
 			assert.equal(second.status, 'confirmed');

@@ -350,6 +350,7 @@ test('the public interface matches its OpenAPI document', async () => {
 		'GET /v1/orders',
 		'GET /v1/orders/{id}',
 		'GET /v1/orders/{id}/events',
+		'GET /v1/orders/{id}/payment',
 		'GET /v1/orders/{id}/timeline',
 		'GET /v1/payment-limit',
 		'GET /v1/popular-products',

@@ -9,7 +9,7 @@ const policy: MeshPolicy = mesh({
 		// The checkout is a saga, which acts for a customer after the request has ended.
 		{ from: 'orders', to: 'products', operations: ['reserve', 'release'], vouches: true },
 		{ from: 'orders', to: 'payments', operations: ['charge', 'refund'], vouches: true },
-		{ from: 'orders', to: 'payments', events: true },
+		{ from: 'orders', to: 'payments', operations: ['paid'], events: true },
 		{ from: 'products', to: 'orders', events: true },
 		{ from: 'payments', to: 'orders', events: true },
 		{ from: 'payments', to: 'products', events: true },

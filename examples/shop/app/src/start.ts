@@ -88,6 +88,8 @@ function configOf(requestsPerMinute: number): Config {
 		// Not the directory of the lock, which `serve` would enforce: it lacks the optional mailer.
 		projectDir: import.meta.dirname,
 		dataDir: '.flotilla/shop',
+		description:
+			'Customers sign in for their token after `users.register`. The token of the operator is in the file `operator-token` of the data directory.',
 		telemetry: 'local',
 		transforms,
 		grpc: { lock: JSON.parse(readFileSync(lockFile, 'utf8')) },

@@ -29,7 +29,7 @@ export interface TestShop extends AsyncDisposable {
 }
 
 export interface Customer
-	extends Pick<Client<typeof Orders>, 'get' | 'cancel' | 'list' | 'timeline'> {
+	extends Pick<Client<typeof Orders>, 'get' | 'cancel' | 'list' | 'timeline' | 'payment'> {
 	readonly wallet: Client<typeof Wallets>;
 	place(lines: NewOrder['lines'], idempotencyKey?: string): Promise<Order>;
 	/** Places an order and waits until it is decided. */
@@ -87,6 +87,7 @@ function customerOf(fleet: Fleet, subject: string): Customer {
 		cancel: orders.cancel,
 		list: orders.list,
 		timeline: orders.timeline,
+		payment: orders.payment,
 		wallet: fleet.client(Wallets, { principal }),
 	};
 }

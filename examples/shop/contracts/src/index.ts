@@ -8,11 +8,12 @@ export {
 	OrderLine,
 	OrderStatus,
 	Orders,
+	orderNumber,
 	RejectionReason,
 	SoldProduct,
 	Timeline,
 } from './orders.ts';
-export { Account, Payments } from './payments.ts';
+export { Account, Paid, Payments } from './payments.ts';
 export { Price, Product, Products, Sku, Stock } from './products.ts';
 export { Recommendations } from './recommendations.ts';
 export { Credentials, NewUser, Session, User, Users, VerificationKey } from './users.ts';

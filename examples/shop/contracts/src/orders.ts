@@ -2,6 +2,7 @@ import { contract, error, stream } from 'flotilla';
 import { z } from 'zod';
 import { Money } from './money.ts';
 import { InvalidCursor, pageOf, paging } from './paging.ts';
+import { Paid } from './payments.ts';
 import { Sku } from './products.ts';
 
 const OrderId = z.string().regex(/^[A-Za-z0-9-]{1,64}$/);
@@ -47,6 +48,17 @@ export const Order = z
 	})
 	.meta({ id: 'Order' });
 export type Order = z.infer<typeof Order>;
+
+/**
+ * The number that customers see: `3F9A-04C2-77B1`. It is the end of the id, whose 48 bits are random. The start of an id is
+ * its time, which orders share; a counter would make all orders wait for one row.
+ */
+export function orderNumber(id: string): string {
+	return id
+		.slice(-12)
+		.toUpperCase()
+		.replaceAll(/(.{4})\B/g, '$1-');
+}
 
 export const Timeline = z
 	.object({
@@ -107,6 +119,14 @@ export const Orders = contract('orders', {
 			output: Timeline,
 			errors: { notFound: ById },
 			http: 'GET /orders/{id}/timeline',
+			auth: 'user',
+		},
+		payment: {
+			description: 'Returns how one of your orders was paid.',
+			input: ById,
+			output: Paid,
+			errors: { notFound: ById },
+			http: 'GET /orders/{id}/payment',
 			auth: 'user',
 		},
 		ofCustomer: {

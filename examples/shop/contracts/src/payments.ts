@@ -7,6 +7,14 @@ export const Account = z.object({
 	balance: Money.describe('Receiving accounts are positive, paying accounts negative.'),
 });
 
+export const Paid = z
+	.object({
+		credit: Money.describe('The part that credit from gift cards has paid.'),
+		cash: Money.describe('The rest of the total.'),
+	})
+	.meta({ id: 'Paid', description: 'Both parts are 0 without a payment. A refund returns both.' });
+export type Paid = z.infer<typeof Paid>;
+
 const AboutOrder = z.object({ orderId: z.string() });
 const AboutUser = z.object({ userId: z.string() });
 
@@ -15,7 +23,8 @@ export const Payments = contract('payments', {
 	description: 'Charges and refunds orders.',
 	queries: {
 		limit: {
-			description: 'Returns the largest amount of a payment. Larger ones are declined.',
+			description:
+				'Returns the largest amount of a payment. Larger ones are declined; credit does not count.',
 			output: z.object({ limit: Money }),
 			http: 'GET /payment-limit',
 			auth: 'public',
@@ -27,6 +36,7 @@ export const Payments = contract('payments', {
 			auth: 'operator',
 		},
 		credit: { description: 'Returns the credit of a customer.', input: AboutUser, output: Money },
+		paid: { description: 'Returns how an order was paid.', input: AboutOrder, output: Paid },
 	},
 	commands: {
 		charge: {

@@ -4,7 +4,10 @@ import { Money } from './money.ts';
 import { InvalidCursor, pageOf, paging } from './paging.ts';
 import { line } from './text.ts';
 
-export const Sku = z.string().regex(/^[A-Za-z0-9][A-Za-z0-9-]{0,39}$/);
+export const Sku = z
+	.string()
+	.regex(/^[A-Za-z0-9][A-Za-z0-9-]{0,39}$/)
+	.meta({ examples: ['COF-002'] });
 const BySku = z.object({ sku: Sku });
 const ByOrder = z.object({ orderId: z.string() });
 
@@ -86,7 +89,11 @@ export const Products = contract('products', {
 			description: 'Corrects the number of pieces in the warehouse.',
 			input: z.object({
 				sku: Sku,
-				onHand: z.int().min(0).max(1_000_000_000),
+				onHand: z
+					.int()
+					.min(0)
+					.max(1_000_000_000)
+					.meta({ examples: [100] }),
 				version: z
 					.int()
 					.min(1)

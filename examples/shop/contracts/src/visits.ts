@@ -18,7 +18,13 @@ export const Visits = contract('visits', {
 	commands: {
 		setQuantity: {
 			description: 'Sets the quantity of a product in your basket. 0 removes it.',
-			input: BySku.extend({ quantity: z.int().min(0).max(1_000) }),
+			input: BySku.extend({
+				quantity: z
+					.int()
+					.min(0)
+					.max(1_000)
+					.meta({ examples: [2] }),
+			}),
 			errors: { basketFull: BySku, notFound: BySku },
 			http: 'PUT /basket/{sku}',
 			auth: 'user',

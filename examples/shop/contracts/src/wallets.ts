@@ -3,7 +3,10 @@ import { z } from 'zod';
 import { Money } from './money.ts';
 
 const ByCode = z.object({
-	code: z.string().regex(/^[0-9a-f]{24}$/, 'must have 24 digits and letters from a to f'),
+	code: z
+		.string()
+		.regex(/^[0-9a-f]{24}$/, 'must have 24 digits and letters from a to f')
+		.meta({ description: 'From `cards.issue`.', examples: ['0123456789abcdef01234567'] }),
 });
 const Wallet = z.object({ balance: Money }).meta({ id: 'Wallet' });
 // The error does not repeat the code, which is a secret.
@@ -15,7 +18,13 @@ export const GiftCards = contract('cards', {
 	commands: {
 		issue: {
 			description: 'Makes a gift card.',
-			input: z.object({ amountMinor: z.int().min(1).max(50_000).describe('In cents.') }),
+			input: z.object({
+				amountMinor: z
+					.int()
+					.min(1)
+					.max(50_000)
+					.meta({ description: 'In cents.', examples: [2_500] }),
+			}),
 			output: ByCode,
 			http: { route: 'POST /gift-cards', status: 201 },
 			auth: 'operator',

@@ -1,4 +1,12 @@
-import { Mailer, type Order, Orders, Payments, Users } from '@shop/contracts';
+import {
+	Mailer,
+	type Order,
+	Orders,
+	orderNumber,
+	type Paid,
+	Payments,
+	Users,
+} from '@shop/contracts';
 import { FlotillaError, type Service, service } from 'flotilla';
 import { locks } from 'flotilla/locks';
 import { migrations, reportCash } from './cash-report.ts';
@@ -37,9 +45,14 @@ export function mailer({ mailUrl }: MailerOptions): Service {
 				// The customer has been erased.
 				if (!customer.ok) return;
 				const { email, name } = customer.value;
+				const paid = await environment.call.payments.paid({ orderId });
 				await post(
 					`receipt-${order.id}`,
-					{ to: email, subject: 'Your order', text: receiptOf(order, name) },
+					{
+						to: email,
+						subject: `Your order ${orderNumber(order.id)}`,
+						text: receiptOf(order, paid, name),
+					},
 					signal,
 				);
 			},
@@ -64,17 +77,22 @@ export function mailer({ mailUrl }: MailerOptions): Service {
 	}));
 }
 
-function receiptOf({ id, lines, total }: Order, name: string): string {
+function receiptOf({ id, lines, total }: Order, { credit, cash }: Paid, name: string): string {
 	const bought = lines.map(
 		({ sku, quantity, price }) => `${quantity} x ${sku}, ${euros(price.amountMinor * quantity)}`,
 	);
+	const parts = [
+		`Gift credit: ${euros(credit.amountMinor)}`,
+		`Charged: ${euros(cash.amountMinor)}`,
+	];
 	return [
 		`Dear ${name},`,
 		'',
 		...bought,
 		`Total: ${euros(total.amountMinor)}`,
+		...(credit.amountMinor > 0 ? parts : []),
 		'',
-		`Order ${id}`,
+		`Order ${orderNumber(id)}`,
 	].join('\n');
 }
 

@@ -30,7 +30,7 @@ export function orders(options: OrdersOptions): Service {
 type ListOf = typeof Orders.definition.queries.ofCustomer;
 
 function queries(environment: OrdersEnvironment): Handlers['queries'] {
-	const { read, live } = environment;
+	const { call, read, live } = environment;
 	const pageOf = (
 		{ userId, limit, cursor }: OutputOf<ListOf['input']>,
 		errors: Call<ListOf>['errors'],
@@ -66,6 +66,12 @@ function queries(environment: OrdersEnvironment): Handlers['queries'] {
 			const found = await read((t) => findOrder(t, principal.subject, id));
 			if (found === undefined) throw errors.notFound({ id });
 			return checkoutOf(environment, found);
+		},
+
+		payment: async ({ id }, { principal, errors }) => {
+			const found = await read((t) => findOrder(t, principal.subject, id));
+			if (found === undefined) throw errors.notFound({ id });
+			return call.payments.paid({ orderId: id });
 		},
 	};
 }

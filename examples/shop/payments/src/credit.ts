@@ -21,19 +21,17 @@ export async function addCredit(t: Writer, userId: string, amountMinor: number):
 	return balanceMinor;
 }
 
-/** Pays as much of an order as the credit of its customer covers, and returns that part. */
+/** Takes the part of an order that credit pays. */
 export async function spendCredit(
 	t: Writer,
 	{ orderId, userId, amountMinor }: { readonly orderId: string } & z.infer<typeof SpentRow>,
-): Promise<number> {
-	const spentMinor = Math.min(amountMinor, await creditOf(t, userId));
-	if (spentMinor === 0) return 0;
+): Promise<void> {
+	if (amountMinor === 0) return;
 	await t.run`
-		update credits set balance_minor = balance_minor - ${spentMinor} where user_id = ${userId}`;
+		update credits set balance_minor = balance_minor - ${amountMinor} where user_id = ${userId}`;
 	await t.run`
 		insert into spent_credits (order_id, user_id, amount_minor)
-		values (${orderId}, ${userId}, ${spentMinor})`;
-	return spentMinor;
+		values (${orderId}, ${userId}, ${amountMinor})`;
 }
 
 /** Gives back the credit that has paid for an order, and returns it. */

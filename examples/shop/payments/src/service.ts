@@ -6,7 +6,7 @@ import { migrations } from './migrations.ts';
 import { PaymentState, whenCancelled, whenReserved } from './payment.ts';
 
 export interface PaymentsOptions {
-	/** Declines larger payments, to demonstrate failures. In cents. */
+	/** Declines larger payments, to demonstrate failures. In cents, without the part that credit pays. */
 	readonly declineAboveMinor: number;
 }
 
@@ -17,6 +17,8 @@ interface Bill {
 }
 
 const PaymentRow = z.object({ state: PaymentState, amountMinor: z.int() });
+
+const EntryRow = z.object({ account: z.string(), amountMinor: z.int() });
 
 const BalanceRow = z.object({ name: z.string(), balanceMinor: z.int() });
 
@@ -29,6 +31,17 @@ export function payments({ declineAboveMinor }: PaymentsOptions): Service {
 			limit: () => ({ limit: euros(declineAboveMinor) }),
 
 			credit: async ({ userId }) => euros(await read((t) => creditOf(t, userId))),
+
+			paid: async ({ orderId }) => {
+				const entries = await read(
+					(t) => t.all(EntryRow)`
+						select account, amount_minor from entries
+						where order_id = ${orderId} and booking = 'capture'`,
+				);
+				const from = (name: string): Money =>
+					euros(entries.find(({ account }) => account === name)?.amountMinor ?? 0);
+				return { credit: from('credit'), cash: from('cash') };
+			},
 
 			ledger: async () => {
 				const balances = await read(
@@ -89,15 +102,15 @@ async function pay(
 	{ orderId, userId, total: { amountMinor } }: Bill,
 	declineAboveMinor: number,
 ): Promise<'captured' | 'declined' | undefined> {
-	const state = whenReserved(amountMinor, declineAboveMinor);
+	const creditMinor = userId === undefined ? 0 : Math.min(amountMinor, await creditOf(t, userId));
+	const state = whenReserved(amountMinor - creditMinor, declineAboveMinor);
 	// Looking for an earlier payment first would conflict with those of other orders.
 	const { changes } = await t.run`
 		insert into payments (order_id, state, amount_minor)
 		values (${orderId}, ${state}, ${amountMinor}) on conflict (order_id) do nothing`;
 	if (changes === 0) return undefined;
 	if (state === 'declined') return state;
-	const creditMinor =
-		userId === undefined ? 0 : await spendCredit(t, { orderId, userId, amountMinor });
+	if (userId !== undefined) await spendCredit(t, { orderId, userId, amountMinor: creditMinor });
 	await book(t, orderId, { booking: 'capture', amountMinor, creditMinor });
 	return state;
 }

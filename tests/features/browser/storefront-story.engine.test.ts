@@ -1,7 +1,10 @@
 import assert from 'node:assert/strict';
 import { after, before, suite, test } from 'node:test';
+import { orderNumber } from '@shop/contracts';
 import { noBrowser, openBrowser, type TestBrowser } from './testing-browser.ts';
 import {
+	basketOf,
+	giftCard,
 	openTestedShop,
 	ordersOf,
 	registered,
@@ -45,11 +48,12 @@ suite('the storefront', { skip: noBrowser }, () => {
 		// The customer is back at the basket, with its products.
 		await visit.heading('Basket');
 		await visit.press('Place order');
-		await visit.heading(/^Order [0-9a-f]{8}, /);
+		await visit.heading(/^Order /);
+		const number = orderNumber(page.url());
 		await visit.sees('Your order is confirmed');
 		await visit.sees('€65.80');
 		await page.getByRole('link', { name: 'Basket', exact: true }).waitFor();
-		assert.match(await page.title(), /^Order [0-9a-f]{8}, confirmed/);
+		assert.equal(await page.title(), `Order ${number}, confirmed · Quayside`);
 
 		await visit.press('Cancel order');
 		await page.getByRole('dialog', { name: 'Cancel this order?' }).waitFor();
@@ -58,7 +62,9 @@ suite('the storefront', { skip: noBrowser }, () => {
 		await visit.sees('Your payment was refunded.');
 		await visit.link('Orders');
 		await visit.heading('Your orders');
-		await page.getByRole('listitem').filter({ hasText: 'Cancelled' }).waitFor();
+		const line = page.getByRole('listitem').filter({ hasText: 'Cancelled' });
+		await line.getByRole('link', { name: `Order ${number}` }).waitFor();
+		await line.getByText('Moka pot, 6 cups').waitFor();
 		await visit.press('Sign out');
 		await page.getByRole('link', { name: 'Sign in' }).waitFor();
 	});
@@ -109,7 +115,8 @@ suite('the storefront', { skip: noBrowser }, () => {
 	test('an order above the stock gets a warning, is rejected as a whole, and explains each line', async () => {
 		await using tab = await browser.open(shop.url);
 		const visit = new Visit(tab.page);
-		await visit.comesAs(await registered(shop.url));
+		const person = await registered(shop.url);
+		await visit.comesAs(person);
 		await visit.putIntoBasket('TEA-011', 4);
 		await visit.sees('Only 3 left. The shop will reject the whole order.');
 		await visit.order('Not enough in stock');
@@ -121,6 +128,78 @@ suite('the storefront', { skip: noBrowser }, () => {
 			await tab.page.getByRole('spinbutton', { name: /^Quantity of / }).inputValue(),
 			'3',
 		);
+		const orders = await ordersOf(shop.url, person);
+		const [rejected] = (await orders.list({})).items;
+		await visit.order('Your order is confirmed');
+		await tab.page.goto(`${shop.url}/orders/${rejected?.id}`);
+		await visit.press('Order again');
+		await tab.page
+			.getByRole('alert')
+			.getByText(/^Sold out: .*raku/)
+			.waitFor();
+	});
+
+	test('a quantity is what the customer has typed, and an invalid one blocks the order', async () => {
+		await using tab = await browser.open(shop.url);
+		const { page } = tab;
+		const visit = new Visit(page);
+		await visit.comesAs(await registered(shop.url));
+		await visit.putIntoBasket('TEA-006', 2);
+		await visit.link('See basket');
+		const field = page.getByRole('spinbutton');
+		for (const typed of ['1.5', '1500', '0']) {
+			await field.selectText();
+			await field.pressSequentially(typed);
+			await visit.sees('Enter a whole number from 1 to 1000.');
+			await visit.press('Place order');
+			await field.and(page.locator(':focus')).waitFor();
+			assert.equal(await field.inputValue(), typed);
+			await page.getByRole('link', { name: 'Basket 2', exact: true }).waitFor();
+		}
+		await field.fill('12');
+		await visit.press('Place order');
+		await visit.sees('12 × ');
+	});
+
+	test('a wallet takes a card once there is room, and its credit shows in basket, order and refund', async () => {
+		await using tab = await browser.open(shop.url);
+		const { page } = tab;
+		const visit = new Visit(page);
+		await visit.comesAs(await registered(shop.url));
+		await page.goto(`${shop.url}/wallet`);
+		let requests = 0;
+		page.on('request', (request) => {
+			if (request.url().endsWith('/wallet/gift-cards')) requests++;
+		});
+		const redeem = page.getByRole('button', { name: 'Redeem' });
+		for (const balance of ['€500.00', '€1,000.00']) {
+			await page.getByLabel('Gift card code').fill(await giftCard(shop, 50_000));
+			await redeem.dblclick();
+			await visit.sees(`Your credit is now ${balance}.`);
+		}
+		await page.getByLabel('Gift card code').fill(await giftCard(shop, 100));
+		await visit.press('Redeem');
+		await visit.sees('Your wallet is full.');
+		assert.equal(requests, 3);
+
+		const other = new Visit(await page.context().newPage());
+		const shows = (label: string, amount: string) =>
+			other.page.locator('.between', { hasText: label }).getByText(amount).waitFor();
+		await other.page.goto(shop.url);
+		await other.putIntoBasket('COF-011');
+		await other.link('See basket');
+		await shows('Gift credit', '€1,000.00');
+		await shows('To pay', '€899.00');
+		await other.order('Your order is confirmed');
+		await shows('Paid with gift credit', '€1,000.00');
+		await shows('Charged', '€899.00');
+
+		await visit.press('Redeem');
+		await visit.sees('Your credit is now €1.00.');
+		await other.press('Cancel order');
+		await other.page.getByRole('dialog').getByRole('button', { name: 'Cancel order' }).click();
+		await shows('Back to your wallet', '€1,000.00');
+		await shows('Refunded', '€899.00');
 	});
 
 	test('an order changes on the page when it is changed elsewhere', async () => {
@@ -255,6 +334,47 @@ suite('the storefront', { skip: noBrowser }, () => {
 		await second.sees('2 views');
 	});
 
+	test('a basket stays with its customer, also with changes that the shop has not got', async () => {
+		const [ada, bob] = [await registered(shop.url), await registered(shop.url)];
+		const [ofAda, ofBob] = [await basketOf(shop.url, ada), await basketOf(shop.url, bob)];
+		await ofBob.setQuantity({ sku: 'TEA-002', quantity: 5 });
+		await using tab = await browser.open(shop.url, { losesRequests: true });
+		const { page } = tab;
+		const visit = new Visit(page);
+		const counts = (name: string) => page.getByRole('link', { name, exact: true }).waitFor();
+		await visit.comesAs(ada);
+		await Promise.all([
+			page.waitForEvent('requestfinished', (one) => one.url().endsWith('/basket/TEA-003')),
+			visit.putIntoBasket('TEA-003'),
+		]);
+		await page.route('**/v1/basket/TEA-004', (route) => route.fulfill({ status: 500 }));
+		await visit.putIntoBasket('TEA-004', 2);
+		await visit.signOut();
+		await counts('Basket');
+		await page.unroute('**/v1/basket/TEA-004');
+
+		await visit.comesAs(bob);
+		await counts('Basket 5');
+		assert.deepEqual((await ofBob.basket()).lines, [{ sku: 'TEA-002', quantity: 5 }]);
+		await visit.signOut();
+		assert.doesNotMatch(await page.evaluate<string>('JSON.stringify(localStorage)'), /TEA-002/);
+
+		// An order on another device does this.
+		await ofAda.setQuantity({ sku: 'TEA-003', quantity: 0 });
+		await visit.comesAs(ada);
+		await counts('Basket 2');
+		assert.deepEqual((await ofAda.basket()).lines, [{ sku: 'TEA-004', quantity: 2 }]);
+
+		// A sign-in on the API page replaces the cookie.
+		await page.evaluate(`fetch('/v1/sessions', {
+			method: 'POST',
+			headers: { 'content-type': 'application/json' },
+			body: '${JSON.stringify({ email: bob.email, password: bob.password })}',
+		}).then(() => {})`);
+		await page.goto(`${shop.url}/basket`);
+		await visit.sees('Your session has ended');
+	});
+
 	test('a session that the shop no longer takes leads to the sign-in, and back', async () => {
 		await using tab = await browser.open(shop.url);
 		const { page } = tab;
@@ -294,10 +414,11 @@ suite('the storefront', { skip: noBrowser }, () => {
 		await visit.sees('You are still signed in');
 		await visit.press('Sign out');
 		await page.getByRole('link', { name: 'Sign in' }).waitFor();
-		// The basket has waited for the token.
-		const next = page.waitForRequest('**/v1/basket');
+		const late = page.waitForEvent('requestfinished', (one) => one.url().endsWith('/renewal'));
 		signedOut.resolve();
-		assert.equal((await next).headers().authorization, undefined);
+		await late;
+		await visit.link('Basket');
+		await visit.heading('Your basket is empty');
 		assert.equal(await page.evaluate("localStorage.getItem('session')"), null);
 	});
 
@@ -314,6 +435,36 @@ suite('the storefront', { skip: noBrowser }, () => {
 		await visit.heading('Order not found');
 		await tab.page.goto(`${shop.url}/no/such/page`);
 		await visit.heading('Page not found');
+		await tab.page.goto(`${shop.url}/?show=abc`);
+		await visit.sees('First 24 products');
+		for (const next of ['http://[', '/.//example.com', 'mailto:ada']) {
+			await tab.page.goto(`${shop.url}/sign-in?next=${next}`);
+			const link = tab.page.getByRole('link', { name: 'Create an account' });
+			assert.equal(await link.getAttribute('href'), '/sign-up?next=/');
+		}
+	});
+
+	test('a rate limit is shown as such, and the order appears after it', async () => {
+		await using tab = await browser.open(shop.url);
+		const { page } = tab;
+		const visit = new Visit(page);
+		const person = await registered(shop.url);
+		await visit.comesAs(person);
+		const orders = await ordersOf(shop.url, person);
+		const { id } = await orders.place({ lines: [{ sku: 'TEA-003', quantity: 1 }] });
+		await page.route(/\/v1\/(?:orders|products)\//, (route) =>
+			route.fulfill({
+				status: 429,
+				headers: { 'content-type': 'application/problem+json', 'retry-after': '60' },
+				json: { status: 429, code: 'FLOTILLA_RATE_LIMITED', detail: 'Too many.', effect: 'none' },
+			}),
+		);
+		for (const path of ['/products/TEA-003', `/orders/${id}`]) {
+			await page.goto(shop.url + path);
+			await visit.sees('That was too fast.');
+		}
+		await page.unrouteAll();
+		await visit.sees('Your order is confirmed');
 	});
 
 	test('the message for a bug in the shop has the request id', async () => {

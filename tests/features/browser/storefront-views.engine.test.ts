@@ -1,8 +1,13 @@
+import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { GiftCards } from '@shop/contracts';
-import { httpClient } from 'flotilla/client';
 import { colourSchemes, noBrowser, openBrowser, type Tab, viewports } from './testing-browser.ts';
-import { openTestedShop, registered, type TestedShop, Visit } from './testing-storefront.ts';
+import {
+	giftCard,
+	openTestedShop,
+	registered,
+	type TestedShop,
+	Visit,
+} from './testing-storefront.ts';
 
 /** The smallest supported window: a desktop at a zoom of 400 %. */
 const NARROWEST = { width: 320, height: 640 };
@@ -90,10 +95,16 @@ async function walk(
 		.filter({ hasText: /Reserve the products\s*compensated/ })
 		.waitFor();
 	await look('order-declined');
+	const code = await giftCard(shop, 2_500);
+	await page.goto(`${shop.url}/wallet`);
+	await page.getByLabel('Gift card code').fill(code);
+	await visit.press('Redeem');
+	await visit.sees('The gift card is redeemed');
 	await visit.putIntoBasket('COF-008', 2);
 	await visit.order('Your order is confirmed');
 	await visit.sees('Live');
 	await visit.sees('Moka pot, 6 cups');
+	await visit.sees('€40.80');
 	await look('order');
 	const orderUrl = page.url();
 	await visit.link('Operator');
@@ -116,15 +127,16 @@ async function walk(
 	await look('order-cancelled');
 	await visit.link('Orders');
 	await page.getByRole('listitem').filter({ hasText: 'Cancelled' }).waitFor();
+	await visit.sees('Moka pot, 6 cups');
 	await look('orders');
+	const prices = await page.locator('.line .price').all();
+	const boxes = await Promise.all(prices.map((price) => price.boundingBox()));
+	const edges = new Set(boxes.map((box) => box && Math.round(box.x + box.width)));
+	assert.equal(edges.size, 1, 'the prices stand in one column');
 	await visit.link('Your wallet');
-	const cards = httpClient(GiftCards, { baseUrl: shop.url, token: () => shop.operatorToken });
-	const { code } = await cards.issue({ amountMinor: 2_500 });
-	for (const outcome of ['€25.00', 'This gift card does not exist, or was redeemed.']) {
-		await page.getByLabel('Gift card code').fill(code);
-		await visit.press('Redeem');
-		await visit.sees(outcome);
-	}
+	await page.getByLabel('Gift card code').fill(code);
+	await visit.press('Redeem');
+	await visit.sees('This gift card does not exist, or was redeemed.');
 	await look('wallet');
 	await page.goto(`${shop.url}/no/such/page`);
 	await visit.heading('Page not found');

@@ -2,7 +2,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type OpenShop, openShop } from '@shop/app';
-import { Orders, Users } from '@shop/contracts';
+import { GiftCards, Orders, Users, Visits } from '@shop/contracts';
 import { type HttpClient, httpClient } from 'flotilla/client';
 import type { Page } from 'playwright-core';
 
@@ -50,7 +50,8 @@ let people = 0;
 
 /** Makes a new person without an account. */
 export function somebody(): Person {
-	const email = `ada-${++people}@example.com`;
+	// As long as real addresses get, and without a place to break it.
+	const email = `augusta.ada.king.countess.of.lovelace.${++people}@example.com`;
 	return { name: 'Ada Lovelace', email, password: 'analytical engine' };
 }
 
@@ -61,13 +62,25 @@ export async function registered(url: string): Promise<Person> {
 	return person;
 }
 
-/** Returns a client for the orders of a person, like another device. */
-export async function ordersOf(
-	url: string,
-	{ email, password }: Person,
-): Promise<HttpClient<typeof Orders>> {
+async function signedIn(url: string, { email, password }: Person) {
 	const { token } = await httpClient(Users, { baseUrl: url }).signIn({ email, password });
-	return httpClient(Orders, { baseUrl: url, token: () => token });
+	return { baseUrl: url, token: () => token };
+}
+
+/** Returns a client for the orders of a person, like another device. */
+export async function ordersOf(url: string, person: Person): Promise<HttpClient<typeof Orders>> {
+	return httpClient(Orders, await signedIn(url, person));
+}
+
+/** Returns a client for the basket of a person, like another device. */
+export async function basketOf(url: string, person: Person): Promise<HttpClient<typeof Visits>> {
+	return httpClient(Visits, await signedIn(url, person));
+}
+
+/** Returns the code of a new gift card. */
+export async function giftCard(shop: TestedShop, amountMinor: number): Promise<string> {
+	const cards = httpClient(GiftCards, { baseUrl: shop.url, token: () => shop.operatorToken });
+	return (await cards.issue({ amountMinor })).code;
 }
 
 /** The actions of a customer with a mouse. */
@@ -106,6 +119,12 @@ export class Visit {
 		await this.page.getByLabel('Email').fill(email);
 		await this.page.getByLabel('Password').fill(password);
 		await this.press('Sign in');
+	}
+
+	async signOut(): Promise<void> {
+		await this.link('Orders');
+		await this.press('Sign out');
+		await this.page.getByRole('link', { name: 'Sign in' }).waitFor();
 	}
 
 	/** Opens a product and puts it into the basket. */

@@ -1,10 +1,13 @@
 import { useEffect, useState } from 'preact/hooks';
-import { session } from '../account/session.ts';
+import { AccountView } from '../account/account-view.tsx';
+import { customer, hasExpired } from '../account/session.ts';
 import { loadProducts } from '../catalogue/load-products.ts';
 import { ProductLine } from '../catalogue/product-line.tsx';
+import { wallets } from '../connection/clients.ts';
 import type { Failure } from '../connection/failure.ts';
 import { useLoaded } from '../connection/loaded.ts';
 import { isUnavailable, returns } from '../connection/presence.ts';
+import { Amount } from '../design/amount.tsx';
 import { FailureNotice, Notice } from '../design/notice.tsx';
 import { counted, money, stockProblem } from '../design/numbers.ts';
 import { MessagePage, Page } from '../layout/page.tsx';
@@ -13,12 +16,12 @@ import { basket, changeBasket } from './kept-basket.ts';
 import { checkout, placeOrder } from './place-order.ts';
 
 export function BasketView() {
-	const customer = session.value?.email;
-	if (customer !== undefined && checkout.openFor(customer)?.isUnsure) return <UnconfirmedOrder />;
+	if (checkout.openFor(customer.value ?? '')?.isUnsure) return <UnconfirmedOrder />;
 	if (basket.value.length > 0) return <FilledBasket />;
+	if (hasExpired.value) return <AccountView />;
 	return (
 		<MessagePage title="Your basket is empty" href="/" action="See all products">
-			This browser keeps your basket until you order.
+			Products that you add stay here until you order.
 		</MessagePage>
 	);
 }
@@ -67,6 +70,9 @@ function FilledBasket() {
 function BasketLine({ product, quantity }: Basket[number]) {
 	const { sku, name, price, available } = product;
 	const change = (to: number): void => changeBasket((before) => withQuantity(before, product, to));
+	/** The text of the field until it is a quantity. On its way to 1500, it must not become 150. */
+	const [draft, setDraft] = useState<{ readonly text: string; readonly isValid: boolean }>();
+	const isInvalid = draft?.isValid === false;
 	const remove = (): void => {
 		change(0);
 		// The focused button is gone.
@@ -80,20 +86,41 @@ function BasketLine({ product, quantity }: Basket[number]) {
 				aria-label={`Quantity of ${name}`}
 				min={1}
 				max={QUANTITY_MAX}
-				value={quantity}
-				onInput={({ currentTarget: { validity, value } }) => {
-					if (validity.valid && value !== '') change(Number(value));
-				}}
-				onBlur={({ currentTarget }) => {
-					currentTarget.value = String(quantity);
+				required
+				value={draft?.text ?? quantity}
+				aria-invalid={isInvalid}
+				aria-describedby={`${sku}-problem`}
+				onInput={({ currentTarget: { validity, value } }) =>
+					setDraft({ text: value, isValid: validity.valid })
+				}
+				onChange={({ currentTarget: { validity, value } }) => {
+					if (!validity.valid) return;
+					change(Number(value));
+					setDraft(undefined);
 				}}
 			/>
 			<p class="price">{money(price.amountMinor * quantity)}</p>
 			<button type="button" class="link" aria-label={`Remove ${name}`} onClick={remove}>
 				Remove
 			</button>
-			<p class="problem">{stockProblem(available, quantity)}</p>
+			<p id={`${sku}-problem`} class="problem">
+				{isInvalid
+					? `Enter a whole number from 1 to ${QUANTITY_MAX}.`
+					: stockProblem(available, quantity)}
+			</p>
 		</ProductLine>
+	);
+}
+
+function Credit({ totalMinor }: { readonly totalMinor: number }) {
+	const { value } = useLoaded((signal) => wallets.get(undefined, { signal }), '');
+	const creditMinor = Math.min(totalMinor, value?.balance.amountMinor ?? 0);
+	if (creditMinor === 0) return null;
+	return (
+		<div>
+			<Amount label="Gift credit" amountMinor={-creditMinor} />
+			<Amount label="To pay" amountMinor={totalMinor - creditMinor} />
+		</div>
 	);
 }
 
@@ -103,7 +130,9 @@ function Summary({ lines }: { readonly lines: Basket }) {
 	const total = amounts.reduce((sum, amount) => sum + amount, 0);
 	const isBlocked = isUnavailable.value || checkout.isPlacing.value;
 	const order = async (): Promise<void> => {
-		if (!isBlocked) setFailure(await placeOrder());
+		const invalid = document.querySelector<HTMLElement>('.quantity:invalid');
+		if (invalid !== null) invalid.focus();
+		else if (!isBlocked) setFailure(await placeOrder());
 	};
 	return (
 		<section class="card" aria-label="Summary">
@@ -111,7 +140,8 @@ function Summary({ lines }: { readonly lines: Basket }) {
 				<span>{counted(pieces(lines), 'item')}</span>
 				<span class="price">{money(total)}</span>
 			</p>
-			{session.value === undefined ? (
+			{customer.value !== undefined && <Credit totalMinor={total} />}
+			{customer.value === undefined ? (
 				<a class="button main" href="/sign-in?next=/basket">
 					Sign in to order
 				</a>

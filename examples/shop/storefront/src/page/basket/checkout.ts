@@ -45,7 +45,7 @@ export class Checkout {
 	/** Returns the open attempt of this customer. */
 	openFor(customer: string): Attempt | undefined {
 		const attempt = this.#attempt.value;
-		if (attempt?.customer !== customer) return undefined;
+		if (attempt?.customer.toLowerCase() !== customer) return undefined;
 		return this.#parts.nowMs() - attempt.startedAtMs < ATTEMPT_AGE_MAX_MS ? attempt : undefined;
 	}
 

@@ -1,4 +1,4 @@
-import { session } from '../account/session.ts';
+import { customer } from '../account/session.ts';
 import { orders } from '../connection/clients.ts';
 import { type Failure, failureOf } from '../connection/failure.ts';
 import { go } from '../layout/navigation.ts';
@@ -22,9 +22,10 @@ export function newKey(): string {
 /** Places the basket as an order, or sends an open attempt again. Then shows the order. */
 export async function placeOrder(): Promise<Failure | undefined> {
 	const lines = basket.peek().map(({ product, quantity }) => ({ sku: product.sku, quantity }));
+	const owner = customer.peek() ?? '';
 	try {
-		const order = await checkout.place(lines, session.peek()?.email ?? '');
-		changeBasket((now) => without(now, order.lines));
+		const order = await checkout.place(lines, owner);
+		changeBasket((now) => without(now, order.lines), owner);
 		go(`/orders/${order.id}`, { replace: true });
 		return undefined;
 	} catch (error) {

@@ -1,6 +1,6 @@
 import { Orders, Payments, Products, Users, Visits, Wallets } from '@shop/contracts';
 import { causalSession, httpClient } from 'flotilla/client';
-import { beginSession, endSession, session } from '../account/session.ts';
+import { beginSession, endSession, session, subjectOf } from '../account/session.ts';
 import { checkPresence } from './presence.ts';
 
 /** Remembers what this browser has seen, so that any instance shows the order that was just placed. */
@@ -25,8 +25,12 @@ async function nextToken(): Promise<string | undefined> {
 	const { token } = await users.renew({});
 	// The customer may have signed out in the meantime.
 	if (session.peek()?.email !== current.email) return undefined;
-	if (token === undefined) endSession({ hasExpired: true });
-	else beginSession({ ...current, token });
+	// Another page of this origin, such as /docs, may have signed somebody else in.
+	if (token === undefined || (current.subject && current.subject !== subjectOf(token))) {
+		endSession({ hasExpired: true });
+		return undefined;
+	}
+	beginSession(current.email, token);
 	return token;
 }
 

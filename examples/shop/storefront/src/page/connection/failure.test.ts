@@ -26,6 +26,7 @@ test('every error becomes words for customers, with its request if there was one
 	assert.equal(kindOf(new FlotillaError('FLOTILLA_UNAUTHENTICATED', 'No.')), 'rejected');
 	assert.equal(kindOf(new DeclaredError('orders@1/get', 'notFound', { id: '7' })), 'rejected');
 	assert.equal(kindOf(new DeclaredError('orders@1/cancel', 'notCancellable', {})), 'rejected');
+	assert.equal(kindOf(new FlotillaError('FLOTILLA_RATE_LIMITED', 'Later.')), 'busy');
 	assert.equal(kindOf(new TypeError('a bug of this page')), 'broken');
 	const bug = failureOf(new FlotillaError('FLOTILLA_HANDLER_FAILED', 'Oh.', { details }));
 	assert.equal(bug.kind, 'broken');

@@ -3,10 +3,10 @@ import { isDeclaredError, isFlotillaError } from 'flotilla/client';
 /** A failed call in words for customers. */
 export interface Failure {
 	/**
-	 * `unavailable`: no response arrived. `rejected`: the shop rejected the call. `broken`: the shop or this page
-	 * failed.
+	 * `unavailable`: no response arrived. `rejected`: the shop rejected the call, and would do so again. `busy`: it may
+	 * succeed later. `broken`: the shop or this page failed.
 	 */
-	readonly kind: 'unavailable' | 'rejected' | 'broken';
+	readonly kind: 'unavailable' | 'rejected' | 'busy' | 'broken';
 	readonly text: string;
 	/** Finds the request in the shop's logs. */
 	readonly requestId?: string;
@@ -14,7 +14,7 @@ export interface Failure {
 	readonly fields?: Readonly<Record<string, string>>;
 }
 
-const busy = { kind: 'broken', text: 'The shop is busy. Try again in a moment.' } as const;
+const busy = { kind: 'busy', text: 'The shop is busy. Try again in a moment.' } as const;
 
 /** By error code of the contracts or the platform. */
 const failures: Readonly<Record<string, Failure>> = {
@@ -32,7 +32,7 @@ const failures: Readonly<Record<string, Failure>> = {
 	FLOTILLA_DEADLINE_EXCEEDED: busy,
 	FLOTILLA_OVERLOADED: busy,
 	FLOTILLA_UNAVAILABLE: busy,
-	FLOTILLA_RATE_LIMITED: { kind: 'rejected', text: 'That was too fast. Wait a minute.' },
+	FLOTILLA_RATE_LIMITED: { kind: 'busy', text: 'That was too fast. Wait a minute.' },
 	FLOTILLA_UNAUTHENTICATED: { kind: 'rejected', text: 'Your session has ended.' },
 	FLOTILLA_INPUT_INVALID: { kind: 'rejected', text: 'The shop rejected the input.' },
 	FLOTILLA_OUTPUT_INVALID: { kind: 'broken', text: 'This page is out of date. Reload it.' },

@@ -12,7 +12,8 @@ const STEP = 24;
 
 /** The length of the list on this page. It is part of the address, so going back finds it again. */
 export function listLength(): number {
-	return Number(address.value.searchParams.get('show') ?? STEP);
+	const length = Number(address.value.searchParams.get('show'));
+	return Number.isInteger(length) && length > 0 ? length : STEP;
 }
 
 /** Loads the first `length` items of a list, or all if there are fewer. */

@@ -10,8 +10,8 @@ interface FollowedOrder {
 	readonly order?: Order;
 	/** Whether `order` is the current state. */
 	readonly isLive: boolean;
-	/** Why the order cannot be followed. */
-	readonly failure?: Failure;
+	/** Why the last stream failed. Only a rejection is final. */
+	readonly failure?: Failure | undefined;
 }
 
 const isVisible = signal(!document.hidden);
@@ -35,12 +35,13 @@ export function useFollowedOrder(id: string): FollowedOrder {
 		while (!signal.aborted) {
 			try {
 				for await (const order of orders.watch({ id }, { signal })) {
-					show({ order, isLive: true });
+					show({ order, isLive: true, failure: undefined });
 					if (isFinal(order)) return;
 				}
 			} catch (error) {
 				const failure = failureOf(error);
-				if (failure.kind === 'rejected') return show({ isLive: false, failure });
+				if (!signal.aborted) show({ isLive: false, failure });
+				if (failure.kind === 'rejected') return;
 			}
 			if (!signal.aborted) show({ isLive: false });
 			await sleep();

@@ -1,32 +1,36 @@
-import type { Order, Product } from '@shop/contracts';
+import { type Order, orderNumber } from '@shop/contracts';
 import { useRef, useState } from 'preact/hooks';
-import { withQuantity } from '../basket/basket.ts';
-import { changeBasket } from '../basket/kept-basket.ts';
 import { loadProducts } from '../catalogue/load-products.ts';
 import { ProductLine } from '../catalogue/product-line.tsx';
 import { orders } from '../connection/clients.ts';
 import { type Failure, failureOf } from '../connection/failure.ts';
 import { useLoaded } from '../connection/loaded.ts';
+import { Amount } from '../design/amount.tsx';
 import { FailureNotice } from '../design/notice.tsx';
 import { moment, money } from '../design/numbers.ts';
-import { go } from '../layout/navigation.ts';
 import { MessagePage, Page } from '../layout/page.tsx';
 import { CheckoutSteps } from './checkout-steps.tsx';
 import { isFinal, useFollowedOrder } from './followed-order.ts';
+import { OrderAgain } from './order-again.tsx';
 import { Outcome } from './outcome.tsx';
 
 export function OrderView({ id }: { readonly id: string }) {
 	const { order, isLive, failure } = useFollowedOrder(id);
-	if (failure !== undefined) {
+	if (failure?.kind === 'rejected') {
 		return (
 			<MessagePage title="Order not found" href="/orders" action="See your orders">
 				You have no order with this number.
 			</MessagePage>
 		);
 	}
-	if (order === undefined) return <main aria-busy="true" />;
+	if (order === undefined)
+		return (
+			<main aria-busy={failure === undefined}>
+				<FailureNotice failure={failure} />
+			</main>
+		);
 	return (
-		<Page title={`Order ${id.slice(0, 8)}, ${order.status}`} class="medium">
+		<Page title={`Order ${orderNumber(id)}, ${order.status}`} class="medium">
 			<p class="between">
 				<span>{moment(order.createdAt)}</span>
 				{!isFinal(order) && (
@@ -63,26 +67,26 @@ function Content({ order }: { readonly order: Order }) {
 				<span>Total</span>
 				<span class="price">{money(order.total.amountMinor)}</span>
 			</p>
-			{!isFinal(order) && <Cancel id={order.id} />}
-			{isFinal(order) && products !== undefined && (
-				<button type="button" class="button" onClick={() => orderAgain(order, products)}>
-					Order again
-				</button>
-			)}
+			<Payment order={order} />
+			{isFinal(order) ? <OrderAgain order={order} /> : <Cancel id={order.id} />}
 		</>
 	);
 }
 
-/** Fills the basket with the products of an order, as far as they are in stock. */
-function orderAgain(order: Order, products: ReadonlyMap<string, Product>): void {
-	changeBasket((before) =>
-		order.lines.reduce((basket, { sku, quantity }) => {
-			const product = products.get(sku);
-			if (product === undefined) return basket;
-			return withQuantity(basket, product, Math.min(quantity, product.available));
-		}, before),
+/** Shows how an order was paid or refunded, if credit had a part in it. */
+function Payment({ order: { id, status } }: { readonly order: Order }) {
+	const { value: paid } = useLoaded((signal) => orders.payment({ id }, { signal }), status);
+	if (paid === undefined || paid.credit.amountMinor === 0) return null;
+	const [credit, cash] =
+		status === 'cancelled'
+			? ['Back to your wallet', 'Refunded']
+			: ['Paid with gift credit', 'Charged'];
+	return (
+		<div>
+			<Amount label={credit} amountMinor={paid.credit.amountMinor} />
+			<Amount label={cash} amountMinor={paid.cash.amountMinor} />
+		</div>
 	);
-	go('/basket');
 }
 
 function Cancel({ id }: { readonly id: string }) {

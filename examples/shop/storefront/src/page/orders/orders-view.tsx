@@ -1,6 +1,7 @@
-import type { Order } from '@shop/contracts';
+import { type Order, orderNumber, type Product } from '@shop/contracts';
 import { useState } from 'preact/hooks';
 import { endSession, session } from '../account/session.ts';
+import { loadProducts } from '../catalogue/load-products.ts';
 import { orders, users } from '../connection/clients.ts';
 import { useLoaded } from '../connection/loaded.ts';
 import { listLength, loadList, ShowMore } from '../design/list.tsx';
@@ -16,6 +17,8 @@ export function OrdersView() {
 		(signal) => loadList(length, (page) => orders.list(page, { signal, consistency: 'causal' })),
 		String(length),
 	);
+	const skus = [...new Set(list?.items.flatMap(({ lines }) => lines[0]?.sku ?? []))];
+	const { value: products } = useLoaded((signal) => loadProducts(skus, signal), skus.join());
 	const [hasFailed, setHasFailed] = useState(false);
 	// Only the shop can remove the cookie, with which the next user of this browser would get tokens.
 	const signOut = async (): Promise<void> => {
@@ -26,7 +29,7 @@ export function OrdersView() {
 	return (
 		<Page title="Your orders" class="medium">
 			<p class="between">
-				<span>Signed in as {session.value?.email}</span>
+				<span class="address">Signed in as {session.value?.email}</span>
 				<a href="/wallet">Your wallet</a>
 				<button
 					type="button"
@@ -41,7 +44,7 @@ export function OrdersView() {
 			)}
 			<ul class="lines" aria-label="Your orders" aria-busy={list === undefined}>
 				{list?.items.map((order) => (
-					<OrderLine key={order.id} order={order} />
+					<OrderLine key={order.id} order={order} products={products} />
 				))}
 			</ul>
 			{list?.items.length === 0 && <p class="lead">You have not ordered anything yet.</p>}
@@ -51,17 +54,28 @@ export function OrdersView() {
 	);
 }
 
-function OrderLine({ order: { id, status, lines, total, createdAt } }: { readonly order: Order }) {
+interface OrderLineProps {
+	readonly order: Order;
+	/** Has the first product of each order, by sku. */
+	readonly products: ReadonlyMap<string, Product> | undefined;
+}
+
+function OrderLine({ order: { id, status, lines, total, createdAt }, products }: OrderLineProps) {
+	const sku = lines[0]?.sku ?? '';
 	return (
-		<li class="line">
+		<li class="line order">
 			<div>
 				<h2>
-					<a href={`/orders/${id}`}>{moment(createdAt)}</a>
+					<a href={`/orders/${id}`}>Order {orderNumber(id)}</a>
 				</h2>
-				<p class="fine">{counted(lines.length, 'product')}</p>
+				<p>
+					{products?.get(sku)?.name ?? sku}
+					{lines.length > 1 && ` and ${counted(lines.length - 1, 'other product')}`}
+				</p>
+				<p class="fine">{moment(createdAt)}</p>
 			</div>
-			<StatusLabel status={status} />
 			<p class="price">{money(total.amountMinor)}</p>
+			<StatusLabel status={status} />
 		</li>
 	);
 }

@@ -1,5 +1,5 @@
 import type { Order, OrderStatus, Product } from '@shop/contracts';
-import { payments } from '../connection/clients.ts';
+import { payments, wallets } from '../connection/clients.ts';
 import { useLoaded } from '../connection/loaded.ts';
 import { Notice } from '../design/notice.tsx';
 import { money } from '../design/numbers.ts';
@@ -40,14 +40,16 @@ export function Outcome({ order, products }: OutcomeProps) {
 function Declined({ order: { lines, total } }: { readonly order: Order }) {
 	const { value } = useLoaded((signal) => payments.limit(undefined, { signal }), '');
 	const limit = value?.limit.amountMinor ?? total.amountMinor;
-	const advice = lines.some(({ price }) => price.amountMinor > limit)
+	const { value: wallet } = useLoaded((signal) => wallets.get(undefined, { signal }), '');
+	const credit = wallet?.balance.amountMinor ?? 0;
+	const advice = lines.some(({ price }) => price.amountMinor > limit + credit)
 		? 'One product alone costs more than that: order without it.'
 		: 'Split the order into smaller ones.';
 	return (
 		<Notice tone="bad" title="The payment was declined">
 			<p>
 				This order costs {money(total.amountMinor)}. The shop accepts at most {money(limit)} in one
-				payment. {advice}
+				payment{credit > 0 && `, beside your gift credit of ${money(credit)}`}. {advice}
 			</p>
 			<p>Nothing was charged.</p>
 		</Notice>

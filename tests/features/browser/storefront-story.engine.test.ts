@@ -456,7 +456,15 @@ suite('the storefront', { skip: noBrowser }, () => {
 			route.fulfill({
 				status: 429,
 				headers: { 'content-type': 'application/problem+json', 'retry-after': '60' },
-				json: { status: 429, code: 'FLOTILLA_RATE_LIMITED', detail: 'Too many.', effect: 'none' },
+				json: {
+					type: 'urn:flotilla:error:FLOTILLA_RATE_LIMITED',
+					title: 'Rate limited',
+					status: 429,
+					code: 'FLOTILLA_RATE_LIMITED',
+					detail: 'Too many requests.',
+					requestId: 'request-1',
+					effect: 'none',
+				},
 			}),
 		);
 		for (const path of ['/products/TEA-003', `/orders/${id}`]) {

@@ -25,7 +25,8 @@ export interface Person {
 export async function openTestedShop(): Promise<TestedShop> {
 	const data = await mkdtemp(join(tmpdir(), 'storefront-'));
 	const open = (port: number): Promise<OpenShop> =>
-		openShop({ port, dataDir: data, logLevel: 'error' });
+		// All tests of a suite come from one address.
+		openShop({ port, dataDir: data, logLevel: 'error', requestsPerMinute: 12_000 });
 	let shop: OpenShop | undefined = await open(0);
 	const { url, operator } = shop;
 	const close = async (): Promise<void> => {

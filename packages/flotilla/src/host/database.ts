@@ -175,14 +175,19 @@ export interface ReadReplica {
 	 * the database never had must cost no more than a strong read.
 	 */
 	snapshot<T>(work: (session: SqlSession) => Promise<T>, read: ReplicaRead): Promise<T>;
+
+	/** Resolves if the copy can serve reads. While it does, its process stays ready without the primary. */
+	check?(): Promise<void>;
 }
 
 /** One read of a replica. */
 export interface ReplicaRead {
 	/** The position that the state must include; 0 for any state. */
 	readonly atLeast: number;
+	/** Serves the read if the copy cannot, with the admission control of strong reads. Default: the `Database`. */
+	readonly primary?: Pick<Transactions, 'snapshot'>;
 	/**
-	 * Called after the read, even if its function has thrown.
+	 * Called after the read, even if its function has thrown, unless that never ran.
 	 *
 	 * @param position Includes all that it has seen.
 	 * @param ageMs An estimate of how long ago the copy was last known to be up to date.

@@ -13,6 +13,7 @@ import type { Database, Isolation, SqlSession } from '../host/database.ts';
 import type { Host } from '../host/host.ts';
 import type { Limits } from '../limits.ts';
 import type { Telemetry } from '../telemetry/telemetry.ts';
+import { admittedSnapshot } from './admitted-snapshot.ts';
 import { AttemptLog } from './attempt-log.ts';
 import { DatabaseActivity } from './database-activity.ts';
 import { decryptedRecord, type IdempotencyRecord } from './idempotency-record.ts';
@@ -37,7 +38,9 @@ export interface UnitOfWorkParts {
 	/** A position of a replica means nothing on another shard, so all reads of such a service are strong. */
 	readonly isSharded?: boolean;
 	/** Keeps the queue of the database short. */
-	readonly admission?: Pick<CallAdmission, 'enterDatabase' | 'queueLimitOf'> | undefined;
+	readonly admission?:
+		| Pick<CallAdmission, 'addReplica' | 'enterDatabase' | 'queueLimitOf'>
+		| undefined;
 }
 
 export interface TransactionOptions {
@@ -71,9 +74,10 @@ export class UnitOfWork {
 
 	constructor(parts: UnitOfWorkParts) {
 		this.#parts = parts;
-		const { database, telemetry } = parts;
+		const { database } = parts;
 		const replica = parts.isSharded ? undefined : database.replica;
-		this.replicaReads = replica && new ReplicaReads(database, replica, telemetry);
+		this.replicaReads = replica && new ReplicaReads(replica, parts);
+		if (replica !== undefined) parts.admission?.addReplica(parts.contract.name);
 		this.handles = new Handles(database.dialect, parts.limits);
 		this.expiry = new ExpiryClock(parts.host.clock);
 		this.attempts = new AttemptLog({ ...parts, maxCrashes: parts.limits.workCrashes });
@@ -163,10 +167,13 @@ export class UnitOfWork {
 		work: (t: Reader) => Promise<T> | T,
 		after?: SnapshotRequest['after'],
 	): Promise<T> {
+		const { admission, database } = this.#parts;
 		const within = transactionContext(context);
 		const mayLag =
 			this.replicaReads !== undefined && (context.consistency ?? 'strong') !== 'strong';
-		const take: SnapshotRequest['take'] = (use) => this.#admitSnapshot(context, use);
+		const take: SnapshotRequest['take'] = (use) =>
+			this.replicaReads?.snapshot(use, context) ??
+			admittedSnapshot(admission?.enterDatabase(context, 'reads'), database, use);
 		const request = { after, mayLag, take, cancellation: context.cancellation };
 		const run = async (session: SqlSession): Promise<T> => {
 			rejectCancelled(context);
@@ -188,25 +195,6 @@ export class UnitOfWork {
 			const stored = await findRecord(session, key, nowMs);
 			return stored && decryptedRecord(stored, this.cipher);
 		});
-	}
-
-	/** Takes a snapshot once the queue of the database has a place for it. */
-	#admitSnapshot<T>(context: Context, use: (session: SqlSession) => Promise<T>): Promise<T> {
-		const entered = this.#parts.admission?.enterDatabase(context, 'reads');
-		if (entered === undefined) return this.#snapshot(context, use);
-		const takeInPlace = (endWait: () => void): Promise<T> => {
-			const taken = this.#snapshot(context, (session) => {
-				endWait();
-				return use(session);
-			});
-			taken.catch(endWait);
-			return taken;
-		};
-		return entered instanceof Promise ? entered.then(takeInPlace) : takeInPlace(entered);
-	}
-
-	#snapshot<T>(context: Context, use: (session: SqlSession) => Promise<T>): Promise<T> {
-		return this.replicaReads?.snapshot(use, context) ?? this.database.snapshot(use);
 	}
 }
 

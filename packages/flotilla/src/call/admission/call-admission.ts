@@ -7,7 +7,8 @@ import { DatabaseAdmission, type EndWait } from './database-admission.ts';
 import { type AdmissionControl, ProcessAdmission } from './process-admission.ts';
 import type { AdmissionParts, NewRequest } from './waiting-room.ts';
 
-type DatabaseUse = 'reads' | 'transactions';
+/** Weak reads have their own queue only where a replica serves them, because it goes on while the primary is silent. */
+type DatabaseUse = 'reads' | 'weak reads' | 'transactions';
 
 /** Decides when the calls that run in this process may start. Calls of accepted work always start at once. */
 export class CallAdmission {
@@ -17,12 +18,19 @@ export class CallAdmission {
 	/** By address. An operation enters when it first uses a queue, so that other operations are never rejected for that. */
 	readonly #queuesOf: Record<DatabaseUse, Map<string, DatabaseAdmission>> = {
 		reads: new Map(),
+		'weak reads': new Map(),
 		transactions: new Map(),
 	};
+	readonly #servicesWithReplica = new Set<string>();
 
 	constructor(parts: AdmissionParts) {
 		this.#parts = parts;
 		this.process = new ProcessAdmission(parts);
+	}
+
+	/** From now on, the queue of the primary rejects no weak read of this service before its handler begins. */
+	addReplica(service: string): void {
+		this.#servicesWithReplica.add(service);
 	}
 
 	/**
@@ -46,7 +54,18 @@ export class CallAdmission {
 		context.hasEnteredDatabase = true;
 		if (this.#parts.limits.admissionDelayMs === Infinity) return undefined;
 		const database = this.#queuesOf[use].get(operation.address) ?? this.#register(operation, use);
-		return database.tryEnter() ?? database.enter(this.#requestOf(context));
+		return database.tryEnter() ?? this.#wait(database, context, use);
+	}
+
+	#wait(database: DatabaseAdmission, call: CallContext, use: DatabaseUse): Promise<EndWait> {
+		const request = this.#requestOf(call);
+		// `admit` could not know that this read would need the primary.
+		const error = use === 'reads' && this.#readsReplica(call) && database.rejectionOf(request);
+		return error ? Promise.reject(error) : database.enter(request);
+	}
+
+	#readsReplica({ consistency, operation }: CallContext): boolean {
+		return consistency !== 'strong' && this.#servicesWithReplica.has(operation.service);
 	}
 
 	/** How long a transaction that has just called `enterDatabase` may wait; `undefined` if it needs no place. */
@@ -66,7 +85,9 @@ export class CallAdmission {
 	}
 
 	#admitToDatabase(call: CallContext): Promise<unknown> | undefined {
-		const error = this.#rejectionOf(call, 'transactions') ?? this.#rejectionOf(call, 'reads');
+		const reads =
+			call.consistency !== 'strong' && this.#readsReplica(call) ? 'weak reads' : 'reads';
+		const error = this.#rejectionOf(call, 'transactions') ?? this.#rejectionOf(call, reads);
 		return error && Promise.reject(error);
 	}
 

@@ -71,11 +71,20 @@ export class ServerReplica implements ReadReplica {
 		const outcome = await this.#tryReplica(work, read);
 		if (outcome?.type === 'returned') return outcome.value;
 		if (outcome !== undefined) throw outcome.error;
+		let hasRun = false;
 		try {
-			return await this.#parts.primary.snapshot(work);
+			return await (read.primary ?? this.#parts.primary).snapshot((session) => {
+				hasRun = true;
+				return work(session);
+			});
 		} finally {
-			read.saw(await this.position(), 0);
+			// A rejection must not wait for a primary that is silent.
+			if (hasRun) read.saw(await this.position(), 0);
 		}
+	}
+
+	async check(): Promise<void> {
+		await this.#pool.use((connection) => this.#progressOf(connection));
 	}
 
 	close(): Promise<void> {

@@ -129,11 +129,11 @@ export interface CallOrigin {
 export interface Health {
 	/**
 	 * Whether this process can do its work: it has started, is not closing, and its parts work. A process without
-	 * services needs only one of those that it calls.
+	 * services needs only one of those that it calls, and a database with a standby only one of the two servers.
 	 */
 	readonly ready: boolean;
 	/**
-	 * The databases, and the services in other processes that this one needs; `reason` describes the
+	 * The databases, their standbys, and the services in other processes that this one needs; `reason` describes the
 	 * problem of a part that does not work.
 	 */
 	readonly parts: readonly {

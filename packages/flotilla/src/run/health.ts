@@ -63,7 +63,7 @@ export class HealthCheck {
 		const embedded = databases.values().find(({ kind }) => kind === 'embedded');
 		const disk = embedded && this.#fillDisk(embedded.name);
 		const [own, others] = await Promise.all([
-			Promise.all([...databases.values()].map((database) => this.#databaseHealth(database, disk))),
+			Promise.all([...databases.values()].map((database) => this.#copiesHealth(database, disk))),
 			Promise.all(
 				this.#elsewhere.map((service) => this.#part(`service ${service}`, peers.reach(service))),
 			),
@@ -73,20 +73,47 @@ export class HealthCheck {
 			services.length > 0 || others.length === 0
 				? others.every(({ ok }) => ok)
 				: others.some(({ ok }) => ok);
-		const health = { ready: canCall && own.every(({ ok }) => ok), parts: [...own, ...others] };
+		// A standby serves weak reads, which a load balancer would otherwise take away too.
+		const canServe = own.every((copies) => copies.some(({ ok }) => ok));
+		const health = { ready: canCall && canServe, parts: [...own.flat(), ...others] };
 		this.#last = { health, untilMs: host.clock.monotonicMs() + runLimits.healthCacheMs };
 		return health;
 	}
 
-	async #databaseHealth(database: Database, disk: Promise<void> | undefined): Promise<Part> {
+	/** The state of a database, and of its standby if it has one. */
+	async #copiesHealth(
+		database: Database,
+		disk: Promise<void> | undefined,
+	): Promise<readonly Part[]> {
+		const checked = database.replica?.check?.();
+		const { healthCheckTimeoutMs } = this.#parts.limits;
+		if (checked === undefined)
+			return [await this.#databaseHealth(database, disk, healthCheckTimeoutMs)];
+		// One working copy decides, and the probe of a load balancer must not time out over the other.
+		const briefMs = Math.min(runLimits.healthWithStandbyMs, healthCheckTimeoutMs);
+		const checkWithin = (timeoutMs: number) =>
+			Promise.all([
+				this.#databaseHealth(database, disk, timeoutMs),
+				this.#part(`standby ${database.name}`, checked, timeoutMs),
+			]);
+		const brief = await checkWithin(briefMs);
+		const isKnown = brief.some(({ ok }) => ok) || briefMs === healthCheckTimeoutMs;
+		return isKnown ? brief : checkWithin(healthCheckTimeoutMs - briefMs);
+	}
+
+	async #databaseHealth(
+		database: Database,
+		disk: Promise<void> | undefined,
+		timeoutMs: number,
+	): Promise<Part> {
 		const read = (database.reserved ?? database).snapshot((session) =>
 			session.query(sql`select 1`),
 		);
 		const checks = database.kind !== 'embedded' ? [read] : [read, disk];
 		// A write may have to wait for others: a busy database is no broken one.
 		const [state, written] = await Promise.all([
-			this.#part(`database ${database.name}`, Promise.all(checks)),
-			this.#part(`database ${database.name}`, this.#write(database)),
+			this.#part(`database ${database.name}`, Promise.all(checks), timeoutMs),
+			this.#part(`database ${database.name}`, this.#write(database), timeoutMs),
 		]);
 		return state.ok && written.reason !== late ? written : state;
 	}
@@ -119,13 +146,17 @@ export class HealthCheck {
 	}
 
 	/** The state of a part by a check of it, which has limited time. */
-	#part(name: string, check: Promise<unknown>): Promise<Part> {
+	#part(
+		name: string,
+		check: Promise<unknown>,
+		timeoutMs = this.#parts.limits.healthCheckTimeoutMs,
+	): Promise<Part> {
 		return new Promise((resolve) => {
 			const settle = (part: Part): void => {
 				timer.cancel();
 				resolve(part);
 			};
-			const timer = this.#parts.host.clock.setTimer(this.#parts.limits.healthCheckTimeoutMs, () =>
+			const timer = this.#parts.host.clock.setTimer(timeoutMs, () =>
 				settle({ name, ok: false, reason: late }),
 			);
 			check.then(

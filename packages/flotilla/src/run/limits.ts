@@ -4,6 +4,8 @@ export const runLimits = {
 	startAbortMs: 5_000,
 	/** How long the result of a health check serves readiness probes, which anybody can send. */
 	healthCacheMs: 1_000,
+	/** How long a health check waits for a primary whose standby works, or the other way round. */
+	healthWithStandbyMs: 1_000,
 	/** Free bytes on the disk of an embedded database, below which its process is not ready. */
 	diskFreeBytes: 1_048_576,
 	/** Characters of a request body on the operations port. */

@@ -76,7 +76,7 @@ export class Attempt<T> implements AttemptOutcome<T>, Expiring {
 		this.target = target;
 		this.#connection = connection;
 		this.#beganMs = nowMs;
-		this.#end = target.begin(nowMs);
+		this.#end = target.begin(nowMs, owner.call);
 		this.deadlineMs = nowMs + this.#checkIntervalMs;
 	}
 
@@ -145,7 +145,7 @@ export class Attempt<T> implements AttemptOutcome<T>, Expiring {
 	#recordError(error: FlotillaError): void {
 		const { remote, call } = this.#owner;
 		const nowMs = remote.host.clock.monotonicMs();
-		if (isShed(call.operation, error)) this.target.recordOverload(nowMs);
+		if (isShed(call.operation, error)) this.target.recordOverload(nowMs, call.consistency);
 		this.#record(endOf(call.operation, error, nowMs - this.#beganMs, remote.limits), error);
 	}
 
@@ -165,6 +165,7 @@ const failures: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
 	'FLOTILLA_UNAVAILABLE',
 	'FLOTILLA_CONNECTION_LOST',
 	'FLOTILLA_DEADLINE_EXCEEDED',
+	'FLOTILLA_DATABASE_UNAVAILABLE',
 ]);
 
 function endOf(
@@ -177,5 +178,6 @@ function endOf(
 	if (error.code === 'FLOTILLA_CANCELLED') return 'cancelled';
 	const { timeoutMs = limits.callTimeoutMs } = operation;
 	if (isImpatience(error.code, tookMs, timeoutMs)) return 'cancelled';
-	return failures.has(error.code) ? 'failed' : 'succeeded';
+	// A database that cancels a slow statement is there.
+	return failures.has(error.code) && !error.details.isTimeout ? 'failed' : 'succeeded';
 }

@@ -104,7 +104,7 @@ class Attempts<T> implements AttemptOwner<T>, Expiring {
 	#choose(nowMs: number, avoid?: Target): void {
 		let chosen: Target | Promise<Target>;
 		try {
-			chosen = this.remote.service.choose(avoid);
+			chosen = this.remote.service.choose(avoid, this.call);
 		} catch (error) {
 			this.#retryOrFail(undefined, error);
 			return;
@@ -196,7 +196,7 @@ class Attempts<T> implements AttemptOwner<T>, Expiring {
 			if (target !== undefined && isShed(operation, error)) avoided.add(target);
 			else if (!isRetried(error.code) || isNested(operation, error)) return undefined;
 		}
-		const other = service.connectedBeside(avoided);
+		const other = service.connectedBeside(avoided, this.call.consistency);
 		return other !== undefined && service.budget.take(this.#nowMs()) ? other : undefined;
 	}
 
@@ -327,7 +327,9 @@ class Attempts<T> implements AttemptOwner<T>, Expiring {
 		const failed = this.#failed;
 		const isFirst = failed.find((one) => isShed(call.operation, one.error))?.error === error;
 		const mayMove = isFirst && failed.length < limits.callAttempts;
-		const other = mayMove ? service.connectedBeside(new Set([overloaded])) : undefined;
+		const other = mayMove
+			? service.connectedBeside(new Set([overloaded]), call.consistency)
+			: undefined;
 		const nowMs = this.#nowMs();
 		if (other !== undefined && service.budget.takeSpare(nowMs))
 			this.#sendUnlessCancelled(other, nowMs);

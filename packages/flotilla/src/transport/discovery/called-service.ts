@@ -1,3 +1,4 @@
+import type { Consistency } from '../../context/consistency.ts';
 import { FlotillaError, isFlotillaError } from '../../errors/flotilla-error.ts';
 import type { Host } from '../../host/host.ts';
 import { type Endpoint, type Registry, serviceName, withoutShard } from '../../host/registry.ts';
@@ -5,7 +6,7 @@ import { Bulkhead } from '../resilience/bulkhead.ts';
 import { RetryBudget } from '../resilience/retry-budget.ts';
 import type { Link, Links } from './links.ts';
 import type { Policy } from './policy.ts';
-import { Target } from './target.ts';
+import { type CallKind, platformCall, Target } from './target.ts';
 import { cheaperOfTwo } from './two-choices.ts';
 
 export interface CalledServiceParts {
@@ -38,6 +39,11 @@ interface Release {
 	readonly far: Target[];
 	/** The last choice among the near ones. */
 	last?: Target | undefined;
+}
+
+interface FailedAt {
+	readonly address: string;
+	readonly failure: FlotillaError;
 }
 
 /** An instance of another zone gets a call only when those of this zone cost so many times as much. */
@@ -90,7 +96,7 @@ export class CalledService {
 		const own = this.targets.filter(
 			({ link, connection }) => connection ?? !link.connection?.serves.has(this.#listedAs),
 		);
-		return own.map(({ address, link, connection, breaker, failure }) => ({
+		return own.map(({ address, link, connection, worstRecord: { breaker, failure } }) => ({
 			service: this.#name,
 			endpoint: address,
 			instance: connection?.peer ?? null,
@@ -102,7 +108,9 @@ export class CalledService {
 
 	/** The number of instances whose circuit breaker is not closed. */
 	get openBreakers(): number {
-		return [...this.#targets.values()].filter(({ breaker }) => breaker.state !== 'closed').length;
+		return [...this.#targets.values()].filter(
+			({ worstRecord }) => worstRecord.breaker.state !== 'closed',
+		).length;
 	}
 
 	/** Reads the registry again before the next call, because links may have gone. */
@@ -117,36 +125,35 @@ export class CalledService {
 	 * @throws {FlotillaError} `FLOTILLA_UNAVAILABLE`, or a rejection with it: none can be reached, or the
 	 *   circuit breakers of all are open.
 	 */
-	choose(avoid?: Target): Target | Promise<Target> {
+	choose(avoid?: Target, call: CallKind = platformCall): Target | Promise<Target> {
+		const level = call.consistency;
 		this.#refresh();
 		const nowMs = this.#parts.host.clock.monotonicMs();
 		for (const release of this.#byWeight()) {
-			const chosen = this.#cheapest(release, nowMs, (target) => target === avoid);
+			const chosen = this.#cheapest(release, nowMs, level, (target) => target === avoid);
 			if (chosen !== undefined) return chosen;
 		}
-		if (avoid?.costAt(nowMs) !== undefined) return avoid;
-		// A member without a majority fails fast by itself, and still serves weak reads and CRDTs.
-		const cutOff = this.targets.find(
-			({ connection, failure }) => connection && failure?.details.lacksMajority,
-		);
-		if (cutOff !== undefined) return cutOff;
+		if (avoid?.costAt(nowMs, level) !== undefined) return avoid;
+		const impaired = this.targets.find((target) => target.isWorthTrying(call));
+		if (impaired !== undefined) return impaired;
 		// It may be back soon. If another one becomes available first, the call goes there, too.
 		const stalled = this.targets.find(
-			({ connection, breaker }) => connection?.stallWatch.isStalled && breaker.allows(nowMs),
+			({ connection, records }) =>
+				connection?.stallWatch.isStalled && records[level].breaker.allows(nowMs),
 		);
 		if (stalled !== undefined) return stalled;
 		const unconnected = [...this.#targets.values()].filter(({ link }) => !link.connection);
 		// Paused ones too: they may be back, and no other is left.
 		const connecting = unconnected.map((target) => this.#connected(target));
-		if (connecting.length > 0) return Promise.any(connecting).catch(() => this.#reject());
-		return this.#reject();
+		if (connecting.length > 0) return Promise.any(connecting).catch(() => this.#reject(level));
+		return this.#reject(level);
 	}
 
 	/** Another instance that may get a call now; `undefined` when there is none. */
-	connectedBeside(targets: ReadonlySet<Target>): Target | undefined {
+	connectedBeside(targets: ReadonlySet<Target>, level: Consistency): Target | undefined {
 		const nowMs = this.#parts.host.clock.monotonicMs();
 		return this.#releases
-			.map((release) => this.#cheapest(release, nowMs, (target) => targets.has(target)))
+			.map((release) => this.#cheapest(release, nowMs, level, (target) => targets.has(target)))
 			.find((other) => other !== undefined);
 	}
 
@@ -172,19 +179,22 @@ export class CalledService {
 	#cheapest(
 		release: Release,
 		nowMs: number,
+		level: Consistency,
 		isAvoided: (target: Target) => boolean,
 	): Target | undefined {
 		const { near, far, last } = release;
 		const { host, links } = this.#parts;
 		const costOf = (target: Target): number | undefined => {
 			if (target.link.connection === undefined) void links.connect(target.link);
-			return isAvoided(target) ? undefined : target.costAt(nowMs);
+			return isAvoided(target) ? undefined : target.costAt(nowMs, level);
 		};
 		const here = cheaperOfTwo(near, costOf, host.random, last);
 		release.last = here;
 		if (far.length === 0) return here;
 		const there = cheaperOfTwo(far, costOf, host.random);
 		if (here === undefined || there === undefined) return here ?? there;
+		// The latency of an instance that gets no calls is soon forgotten, so costs would keep sending some reads far away.
+		if (level !== 'strong' && !here.isInTrouble(nowMs, level)) return here;
 		return (costOf(here) ?? 0) <= FAR_COST * (costOf(there) ?? 0) ? here : there;
 	}
 
@@ -211,10 +221,13 @@ export class CalledService {
 		this.#releases = [...releases.values()];
 	}
 
-	#reject(): never {
+	#reject(level: Consistency): never {
 		const service = this.#name;
 		const targets = [...this.#targets.values()];
-		const failed = targets.filter(({ connection, failure }) => connection && failure);
+		const failed = targets.flatMap(({ address, connection, records }) => {
+			const { failure } = records[level];
+			return connection && failure ? [{ address, failure }] : [];
+		});
 		const details = { service, instances: targets.map(({ address }) => address) };
 		const cause =
 			failed.at(-1)?.failure ?? targets.findLast(({ link }) => link.failure)?.link.failure;
@@ -227,11 +240,11 @@ export class CalledService {
 		});
 	}
 
-	#reason(targets: readonly Target[], failed: readonly Target[]): string {
+	#reason(targets: readonly Target[], failed: readonly FailedAt[]): string {
 		const service = this.#name;
 		if (targets.length === 0) return `The registry lists no instance of ${service}.`;
 		if (failed.length > 0) {
-			const failures = failed.map(({ address, failure }) => `${address} with ${failure?.code}`);
+			const failures = failed.map(({ address, failure }) => `${address} with ${failure.code}`);
 			return `Too many calls to ${service} failed, at ${failures.join(', ')}: it gets no others for some seconds.`;
 		}
 		const servesAnother = ({ link }: Target) => link.connection?.serves.has(this.#listedAs);

@@ -10,7 +10,7 @@ import type { ClientConnection } from '../client-connection.ts';
 import { TransportServer } from '../server.ts';
 import type { CalledService } from './called-service.ts';
 import { Instances } from './instances.ts';
-import type { Target } from './target.ts';
+import type { CallKind, Target } from './target.ts';
 import { TenantRoutes } from './tenant-routes.ts';
 
 const token = 'a token of many characters';
@@ -112,10 +112,13 @@ const ask = (connection: ClientConnection): number =>
 	connection.request('wait', '', { frame: () => {}, lost: () => {} });
 
 /** Chooses an instance for each of 100 calls, and counts them. */
-async function chosen(service: CalledService): Promise<Readonly<Record<string, number>>> {
+async function chosen(
+	service: CalledService,
+	call?: CallKind,
+): Promise<Readonly<Record<string, number>>> {
 	const calls: Record<string, number> = {};
 	for (let count = 0; count < 100; count++) {
-		const name = (await service.choose()).connection?.peer ?? '';
+		const name = (await service.choose(undefined, call)).connection?.peer ?? '';
 		calls[name] = (calls[name] ?? 0) + 1;
 	}
 	return calls;
@@ -240,6 +243,56 @@ test('instances of the same zone get the calls while they are not much busier th
 	for (let count = 0; count < 4; count++) ask(near);
 	assert.deepEqual(await chosen(service), { 'orders-2': 100 });
 });
+
+const callAt = (consistency: CallKind['consistency'], address = 'orders@1/get'): CallKind => ({
+	consistency,
+	operation: { address },
+});
+
+test('weak reads stay in their zone beside slow writes, until its instance sheds them or falls silent', async () => {
+	await using opened = new AsyncDisposableStack();
+	const { service, connected, time } = await openInstances(opened, 2, (index) => ({
+		zone: index === 0 ? 'here' : 'there',
+	}));
+	await connected();
+	time.nowMs += 60_000;
+	const [near] = service.targets as [Target];
+	near.begin(time.nowMs - 400)('succeeded', time.nowMs);
+	near.recordOverload(time.nowMs, 'strong');
+	for (let count = 0; count < 50; count++) ask(near.connection as ClientConnection);
+	assert.deepEqual(await chosen(service), { 'orders-2': 100 });
+	for (const call of [callAt('causal'), callAt('eventual')]) {
+		near.begin(time.nowMs - 12, call)('succeeded', time.nowMs);
+		assert.deepEqual(await chosen(service, call), { 'orders-1': 100 });
+	}
+	near.recordOverload(time.nowMs, 'eventual');
+	assert.deepEqual(await chosen(service, callAt('eventual')), { 'orders-2': 100 });
+	near.begin(time.nowMs, callAt('causal'));
+	time.nowMs += 1_000;
+	assert.deepEqual(await chosen(service, callAt('eventual')), { 'orders-1': 100 });
+	assert.deepEqual(await chosen(service, callAt('causal')), { 'orders-2': 100 });
+});
+
+for (const code of ['FLOTILLA_DEADLINE_EXCEEDED', 'FLOTILLA_DATABASE_UNAVAILABLE'] as const) {
+	test(`a breaker that strong reads open with ${code} stops neither weak reads nor health checks`, async () => {
+		await using opened = new AsyncDisposableStack();
+		const { service, connected, time } = await openInstances(opened, 1);
+		await connected();
+		const [target] = service.targets as [Target];
+		const failure = new FlotillaError(code, 'Test.');
+		for (let count = 0; count < 20; count++)
+			target.begin(time.nowMs, callAt('strong'))('failed', time.nowMs, failure);
+		const choose = (call?: CallKind) => service.choose(undefined, call);
+		assert.throws(() => choose(callAt('strong')), { code: 'FLOTILLA_UNAVAILABLE', cause: failure });
+		assert.equal(choose(callAt('eventual')), target);
+		target.begin(time.nowMs, callAt('eventual'))('succeeded', time.nowMs);
+		assert.equal(choose(), target);
+		assert.equal(service.links[0]?.breaker, 'open');
+		const withoutDatabase = () => choose(callAt('strong', 'orders@1/estimate'));
+		if (code === 'FLOTILLA_DATABASE_UNAVAILABLE') assert.equal(withoutDatabase(), target);
+		else assert.throws(withoutDatabase, { code: 'FLOTILLA_UNAVAILABLE' });
+	});
+}
 
 test('an instance that has just failed is tried when no other is left', async () => {
 	await using opened = new AsyncDisposableStack();

@@ -263,6 +263,11 @@ export class PostgresConnection implements ServerConnection {
 		return this.#pipeline.isLost;
 	}
 
+	/** See `Pipeline.awaited`. */
+	get awaited(): object | undefined {
+		return this.#pipeline.awaited;
+	}
+
 	/** Whether the peer is a pooler. */
 	get isPooled(): boolean {
 		return this.#localSettings !== undefined;
@@ -586,8 +591,8 @@ export class PostgresConnection implements ServerConnection {
 			from json_array_elements_text(${JSON.stringify(messages)}::json) as message`);
 	}
 
-	async close(): Promise<void> {
-		this.#pipeline.lose(new Error('the connection was closed'));
+	async close(reason = 'the connection was closed'): Promise<void> {
+		this.#pipeline.lose(new Error(reason));
 	}
 
 	/** Returns the id of the open transaction on the server. */

@@ -161,6 +161,11 @@ export class Pipeline {
 		return this.#flight === undefined && this.#queue.length === 0;
 	}
 
+	/** Stands for the requests that wait for a response, if there are any. It changes with each round trip. */
+	get awaited(): object | undefined {
+		return this.#flight;
+	}
+
 	/** Runs the steps, and resolves with `result()` or rejects with the first error. */
 	request<T>(steps: readonly Step[], result: () => T): Promise<T> {
 		return new Promise((resolve, reject) => {

@@ -28,6 +28,7 @@ import { PostgresConnection } from './connection.ts';
 import { inspect } from './inspection.ts';
 import { choosePlace, type Place } from './layout.ts';
 import { codeOf, isStale, NO_SUCH_DATABASE } from './postgres-errors.ts';
+import { PrimaryWatch, type Route } from './primary-watch.ts';
 import {
 	claimSchema,
 	findPlatformSchema,
@@ -124,6 +125,7 @@ interface Placement {
 export class PostgresDatabases implements Databases {
 	readonly #options: PostgresOptions;
 	readonly #proxies: Set<string> = new Set();
+	readonly #watches: Map<string, PrimaryWatch> = new Map();
 	/** By `OpenDatabaseOptions.together`. */
 	readonly #placements = new WeakMap<readonly string[], Promise<ReadonlyMap<string, Placement>>>();
 	/** By `Placement.neighbors`. */
@@ -305,6 +307,7 @@ export class PostgresDatabases implements Databases {
 			statementTimeoutMs: limits.statementTimeoutMs,
 			texts: new StatementTexts(),
 			proxies: this.#proxies,
+			watches: this.#watches,
 			...place,
 		};
 	}
@@ -453,7 +456,21 @@ function administrative({ database, ...rest }: ServiceConnection): ServiceConnec
 }
 
 function connectTo(servers: Servers, connection: ServiceConnection): Promise<PostgresConnection> {
-	return servers.connect((url) => PostgresConnection.open({ ...connection, url }));
+	const { watches, isReplica } = connection;
+	const route: Route = {
+		urls: () => servers.refresh().then(() => servers.urls),
+		open: (url, isProbe) =>
+			PostgresConnection.open({ ...connection, url, ...(isProbe && { isTool: true }) }),
+	};
+	// The hosts of a function are known only after its call.
+	const watch = (): PrimaryWatch | undefined =>
+		isReplica || servers.urls.length === 1
+			? undefined
+			: watches.getOrInsertComputed(servers.addresses, () => new PrimaryWatch());
+	return servers.connect(
+		(url) => watch()?.open(url, route) ?? route.open(url, false),
+		() => watch()?.address,
+	);
 }
 
 async function openSession(

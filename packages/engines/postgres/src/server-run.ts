@@ -1,5 +1,5 @@
 import { sql } from 'flotilla';
-import type { SqlStatement } from 'flotilla/engine';
+import type { ServerConnection, SqlStatement } from 'flotilla/engine';
 
 /**
  * Identifies a run of a server, and the database in it: a dump may be restored into a new one with the same name. Every
@@ -14,6 +14,11 @@ const text = [`select ${RUN} as run`];
 
 /** Selects `ServerConnection.serverRun` as `run`. */
 export const selectRun: SqlStatement = sql(Object.assign(text, { raw: text }));
+
+/** Returns the part of the run that all databases of a server share. */
+export function startOf({ serverRun = '' }: Pick<ServerConnection, 'serverRun'>): string {
+	return serverRun.slice(0, serverRun.indexOf('/'));
+}
 
 /** Returns an expression that fails in any other run. A pooler keeps its clients when its server changes. */
 export function requiringRun(run: string): string {

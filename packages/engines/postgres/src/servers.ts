@@ -1,6 +1,7 @@
 import { FlotillaError, isFlotillaError } from 'flotilla';
 import { CONNECT_TIMEOUT_MS } from './client.ts';
 import { codeOf, NO_SUCH_DATABASE } from './postgres-errors.ts';
+import { addressOf } from './server-address.ts';
 import { parametersOf } from './url-parameters.ts';
 
 /** Three parts: all before the hosts, the hosts with their ports, the rest. */
@@ -16,7 +17,6 @@ export type UrlSource = string | (() => string | Promise<string>);
 export class Servers {
 	readonly #source: UrlSource;
 	readonly #subject: string;
-	/** A URL for each server, as of the last `refresh`. */
 	#urls: readonly string[] = [];
 	/** The address that accepted the last connection. */
 	#preferred: string | undefined;
@@ -34,6 +34,11 @@ export class Servers {
 	/** The addresses, without user and password. Those of a function are known after `refresh` or `connect`. */
 	get addresses(): string {
 		return this.#urls.map(addressOf).join(',');
+	}
+
+	/** A URL for each server, as of the last `refresh`. */
+	get urls(): readonly string[] {
+		return this.#urls;
 	}
 
 	/** Equal for servers whose connections are interchangeable, as of the last `refresh`. It has no password. */
@@ -55,13 +60,21 @@ export class Servers {
 	/**
 	 * Connects to the first server that accepts. Begins with the last one that did: a former primary that comes
 	 * back after a failover may not know yet that it was replaced.
+	 *
+	 * @param preferred Returns the address to try next instead, if it is known.
 	 */
-	async connect<T>(open: (url: string) => Promise<T>): Promise<T> {
+	async connect<T>(
+		open: (url: string) => Promise<T>,
+		preferred?: () => string | undefined,
+	): Promise<T> {
 		await this.refresh();
-		const rank = (url: string): number => (addressOf(url) === this.#preferred ? 0 : 1);
-		const urls = this.#urls.toSorted((a, b) => rank(a) - rank(b));
+		const urls = this.#urls;
+		const untried = [...urls];
 		const reasons: string[] = [];
-		for (const url of urls) {
+		while (untried.length > 0) {
+			const first = preferred?.() ?? this.#preferred;
+			const index = untried.findIndex((one) => addressOf(one) === first);
+			const [url] = untried.splice(Math.max(index, 0), 1) as [string];
 			try {
 				const connection = await open(url);
 				this.#preferred = addressOf(url);
@@ -153,9 +166,4 @@ function withoutPassword(text: string): string {
 	url.password = '';
 	url.searchParams.delete('password');
 	return url.href;
-}
-
-function addressOf(url: string): string {
-	const { hostname, port } = new URL(url);
-	return `${decodeURIComponent(hostname)}:${port === '' ? 5_432 : port}`;
 }

@@ -1,10 +1,14 @@
 import { type Clock, SharedConnections, type SharedPool } from 'flotilla/engine';
 import { type Limits, sharedConnections } from 'flotilla/internal';
 import type { ConnectionOptions, PostgresConnection } from './connection.ts';
+import type { PrimaryWatch } from './primary-watch.ts';
 import type { Servers } from './servers.ts';
 import { SharedListener } from './shared-listener.ts';
 
-export type ServiceConnection = Omit<ConnectionOptions, 'url'>;
+export interface ServiceConnection extends Omit<ConnectionOptions, 'url'> {
+	/** For each URL with several hosts, by their addresses. All services share them. */
+	readonly watches: Map<string, PrimaryWatch>;
+}
 
 export interface ServiceGroupOptions {
 	/** The number of its services. */

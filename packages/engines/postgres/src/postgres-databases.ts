@@ -71,7 +71,8 @@ export interface PostgresOptions {
 	readonly url: PostgresUrl;
 	/**
 	 * A hot standby of that server, in the form of `url`, for `causal` and `eventual` queries. The primary serves them while the
-	 * standby is unavailable, or behind the caller's session. By default, all queries are strong.
+	 * standby is unavailable, or behind the caller's session. By default, all queries are strong. If one instance of a service has it,
+	 * the others need it too, or several hosts in `url`, so that they keep the sessions of their callers. It may equal `url`.
 	 */
 	readonly replicaUrl?: PostgresUrl | undefined;
 	/**
@@ -193,9 +194,10 @@ export class PostgresDatabases implements Databases {
 		{ declaration, rerunShare = 0, among = 1, limits = defaultLimits }: OpenDatabaseOptions,
 	): ServerDatabaseOptions {
 		const { name } = connection;
-		const { replicaUrl, listenUrl } = this.#options;
-		const replicas =
-			replicaUrl === undefined ? undefined : serversOf(replicaUrl, 'replicaUrl', name);
+		const { url, replicaUrl, listenUrl } = this.#options;
+		const hasStandbys = servers.urls.length > 1;
+		const readsPrimary = replicaUrl === undefined || (replicaUrl === url && !hasStandbys);
+		const replicas = readsPrimary ? undefined : serversOf(replicaUrl, 'replicaUrl', name);
 		const direct = listenUrl === undefined ? undefined : serversOf(listenUrl, 'listenUrl', name);
 		const { clock, random } = nodeHost();
 		const newGroup = () => new ServiceGroup({ services: neighbors.length, among, limits, clock });
@@ -225,11 +227,15 @@ export class PostgresDatabases implements Databases {
 			rerunShare,
 			// This can happen only once per connection, so retrying ends.
 			isTransient: isStale,
-			replica: replicas && {
-				...walPositions,
-				connect: () => connectTo(replicas, standby),
-				shared: group?.poolOf(replicas, standby),
-			},
+			// Another instance may read a standby, and then needs the position of what a session has seen here.
+			replica:
+				hasStandbys || replicaUrl !== undefined
+					? {
+							...walPositions,
+							connect: replicas && (() => connectTo(replicas, standby)),
+							shared: replicas && group?.poolOf(replicas, standby),
+						}
+					: undefined,
 		};
 	}
 

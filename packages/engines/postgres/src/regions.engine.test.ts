@@ -56,6 +56,14 @@ async function besideStandby(servers: TestServers, signal: AbortSignal) {
 	});
 	opened.use(fleet);
 	opened.use(link);
+	/** Starts an instance that reads no standby. */
+	const besidePrimary = () =>
+		run(app('places', [places]), {
+			dataDir: join(servers.directory, 'other'),
+			logLevel: 'error',
+			operations: false,
+			databases: postgres({ url, layout: 'schema' }),
+		});
 	const operation = Places.operations.get('server') as Operation;
 	/** Resolves with the port of the server that has responded, or with the code of an error. */
 	const read = (
@@ -72,7 +80,7 @@ async function besideStandby(servers: TestServers, signal: AbortSignal) {
 			await sleep(20, undefined, { signal });
 	};
 	const close = () => opened.disposeAsync();
-	return { primary, standby, link, fleet, read, until, [Symbol.asyncDispose]: close };
+	return { primary, standby, link, fleet, read, until, besidePrimary, [Symbol.asyncDispose]: close };
 }
 
 test('a standby serves weak reads beside all that waits for its primary', options, async (t) => {
@@ -81,6 +89,13 @@ test('a standby serves weak reads beside all that waits for its primary', option
 	await using region = await besideStandby(servers, t.signal);
 	const { standby, link, fleet, read } = region;
 	await region.until('eventual', standby.port);
+	{
+		// The next read of this session may go to the standby, so it needs its position from any instance.
+		await using other = await region.besidePrimary();
+		const seen = new Seen();
+		await other.invoke(Places.operations.get('server') as Operation, { seconds: 0 }, { seen });
+		assert.ok(seen.positionIn('places') > 0);
+	}
 	link.cut();
 
 	const ahead = () => Seen.parse(`v1 places=${Number.MAX_SAFE_INTEGER}`);
@@ -143,6 +158,7 @@ test(
 		await using region = await besideStandby(servers, t.signal);
 		await region.until('eventual', region.standby.port);
 		await runAsAdministrator(region.standby.url, 'select pg_promote()');
+		assert.equal(await region.read('eventual'), region.standby.port);
 		for (const seconds of [4, 0])
 			assert.equal(await region.read('strong', { seconds }), region.primary.port);
 	},

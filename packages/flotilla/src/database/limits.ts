@@ -37,6 +37,8 @@ export const databaseLimits = {
 	closedConnectionMs: 1_000,
 	/** Timeout for a read replica to report its position; then the read goes to the primary. */
 	replicaTimeoutMs: 1_000,
+	/** How long a read replica still serves `eventual` reads after it has been promoted. */
+	promotedReplicaMs: 10_000,
 	/** How long reads go to the primary after its read replica has failed. */
 	replicaCooldownMs: 5_000,
 } as const;

@@ -176,8 +176,8 @@ export interface ReadReplica {
 	 */
 	snapshot<T>(work: (session: SqlSession) => Promise<T>, read: ReplicaRead): Promise<T>;
 
-	/** Resolves if the copy can serve reads. While it does, its process stays ready without the primary. */
-	check?(): Promise<void>;
+	/** Resolves if the copy can serve reads, which keeps its process ready without the primary. `undefined`: it has no check. */
+	check?(): Promise<unknown> | undefined;
 }
 
 /** One read of a replica. */

@@ -206,13 +206,10 @@ export class ServerDatabase implements Database {
 		}
 		notifications.fallBackTo(() => new PolledMessages(this, String(options.random.next())));
 		const parts = { primary: this, clock, detector };
-		this.#replica =
-			options.replica &&
-			new ServerReplica({
-				...options.replica,
-				...parts,
-				pool: poolOf(options.replica, { name, sharing, connectionsMax, queuedMax }),
-			});
+		const { replica } = options;
+		const source = replica?.connect && { connect: replica.connect, shared: replica.shared };
+		const pool = source && poolOf(source, { name, sharing, connectionsMax, queuedMax });
+		this.#replica = replica && new ServerReplica({ ...replica, ...parts, pool });
 	}
 
 	get openSession(): Database['openSession'] {

@@ -17,8 +17,11 @@ import type { SharedPool } from './shared-connections.ts';
 
 /** A server that follows the primary, and the statements that return the position of each. */
 export interface ReplicaServer {
-	/** Opens a connection to the replica. Rejects with the errors of `Database`. */
-	readonly connect: () => Promise<ServerConnection>;
+	/**
+	 * Opens a connection to the replica. Rejects with the errors of `Database`. Unset if only other instances may read one: the
+	 * primary then serves all reads, and the sessions get their positions.
+	 */
+	readonly connect?: (() => Promise<ServerConnection>) | undefined;
 	/** Set if the connections to the replica are shared with other services. */
 	readonly shared?: SharedPool | undefined;
 	/** For the primary: one row, whose `position` includes every commit. */
@@ -30,9 +33,15 @@ export interface ReplicaServer {
 /** Stands for an unknown position. No replica reaches it, so the primary serves the session from then on. */
 const UNREACHABLE = Number.MAX_SAFE_INTEGER;
 
+interface Progress {
+	readonly position: number;
+	readonly ageMs: number;
+	readonly isPromoted: boolean;
+}
+
 interface ServerReplicaParts extends Pick<ReplicaServer, 'committed' | 'applied'> {
 	readonly primary: Pick<Database, 'name' | 'snapshot'>;
-	readonly pool: ServicePool;
+	readonly pool: ServicePool | undefined;
 	readonly clock: Pick<Clock, 'setTimer' | 'monotonicMs'>;
 	readonly detector: ExternalAwaitDetector;
 }
@@ -43,13 +52,15 @@ interface ServerReplicaParts extends Pick<ReplicaServer, 'committed' | 'applied'
  */
 export class ServerReplica implements ReadReplica {
 	readonly #parts: ServerReplicaParts;
-	readonly #pool: Connections;
+	readonly #pool: Connections | undefined;
+	/** When the replica was last seen to follow the primary. */
+	#followedAtMs = Number.NEGATIVE_INFINITY;
 	#restsUntilMs = Number.NEGATIVE_INFINITY;
 	#lacksPositionUntilMs = Number.NEGATIVE_INFINITY;
 
 	constructor(parts: ServerReplicaParts) {
 		this.#parts = parts;
-		this.#pool = parts.pool.lane('ordinary');
+		this.#pool = parts.pool?.lane('ordinary');
 	}
 
 	/** Never rejects, because the work that asks for it has already succeeded. */
@@ -83,12 +94,12 @@ export class ServerReplica implements ReadReplica {
 		}
 	}
 
-	async check(): Promise<void> {
-		await this.#pool.use((connection) => this.#progressOf(connection));
+	check(): Promise<unknown> | undefined {
+		return this.#pool?.use((connection) => this.#progressOf(connection));
 	}
 
-	close(): Promise<void> {
-		return this.#parts.pool.close();
+	async close(): Promise<void> {
+		await this.#parts.pool?.close();
 	}
 
 	/** Returns `undefined` if the primary must serve the read. */
@@ -97,8 +108,9 @@ export class ServerReplica implements ReadReplica {
 		read: ReplicaRead,
 	): Promise<RunOutcome<T> | undefined> {
 		const { clock } = this.#parts;
-		if (clock.monotonicMs() < this.#restsUntilMs) return undefined;
-		const acquired = this.#pool.acquire();
+		const pool = this.#pool;
+		if (pool === undefined || clock.monotonicMs() < this.#restsUntilMs) return undefined;
+		const acquired = pool.acquire();
 		try {
 			return await this.#readOn(await this.#inTime(acquired), work, read);
 		} catch {
@@ -106,7 +118,7 @@ export class ServerReplica implements ReadReplica {
 			return undefined;
 		} finally {
 			acquired.then(
-				(connection) => this.#pool.release(connection),
+				(connection) => pool.release(connection),
 				() => {},
 			);
 		}
@@ -120,7 +132,8 @@ export class ServerReplica implements ReadReplica {
 	): Promise<RunOutcome<T> | undefined> {
 		// Not inside the snapshot: there the position may be newer than the rows.
 		const before = await this.#progressOf(connection);
-		if (before.position < atLeast) return undefined;
+		// The positions of a promoted replica say nothing about what it has of its former primary.
+		if ((before.isPromoted ? 0 : before.position) < atLeast) return undefined;
 		const transaction = new ServerTransaction(connection, { readOnly: true, losses: 0 });
 		const ran = await this.#parts.detector.run(
 			(statement) => transaction.execute(statement),
@@ -133,12 +146,21 @@ export class ServerReplica implements ReadReplica {
 		return outcome;
 	}
 
-	async #progressOf(connection: ServerConnection): Promise<{ position: number; ageMs: number }> {
+	async #progressOf(connection: ServerConnection): Promise<Progress> {
+		const { applied, committed, clock } = this.#parts;
 		const start = { readOnly: true, endsAtOnce: true, losses: 0 };
+		const ask = async (statement: SqlStatement) =>
+			(await this.#inTime(connection.execute(statement, start))).rows[0];
 		try {
-			const [row] = (await this.#inTime(connection.execute(this.#parts.applied, start))).rows;
-			if (row === undefined) throw this.#unavailable('follows no primary');
-			return { position: Number(row.position), ageMs: Number(row.age_ms) };
+			const row = await ask(applied);
+			if (row !== undefined) {
+				this.#followedAtMs = clock.monotonicMs();
+				return { position: Number(row.position), ageMs: Number(row.age_ms), isPromoted: false };
+			}
+			// It bridges the time until this process has left the former primary. If that lives on, the copy only gets older.
+			const ageMs = clock.monotonicMs() - this.#followedAtMs;
+			if (ageMs > databaseLimits.promotedReplicaMs) throw this.#unavailable('follows no primary');
+			return { position: Number((await ask(committed))?.position), ageMs, isPromoted: true };
 		} catch (error) {
 			void connection.close();
 			throw error;

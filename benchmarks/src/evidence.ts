@@ -9,6 +9,7 @@ import { clusterEngines, kubernetes } from './kubernetes/experiment.ts';
 import { joinPods } from './mesh/pods.ts';
 import { shopInMesh } from './mesh/shop-in-mesh.ts';
 import { overload } from './overload/overload.ts';
+import { regions } from './regions/experiment.ts';
 import { killSagas } from './saga/kill.ts';
 import { bench as sagaBench, systems } from './saga.ts';
 import { autoscaling } from './scaling/autoscaling.ts';
@@ -35,6 +36,8 @@ npm run evidence -- mesh-pods
     Joins a mesh with good and bad tokens of service accounts. Needs the engines kubernetes and etcd.
 npm run evidence -- overload [--postgres | --write]
     Offers the shop three times its capacity for 30 s: in one process, or in a process each on PostgreSQL. --write replaces the plot.
+npm run evidence -- regions
+    Runs an app in two regions, 200 ms apart, through a partition and a failover. Measures each consistency level, and checks the history.
 npm run evidence -- sagas
     Kills 100 sagas halfway. Counts lost sagas and repeated steps, also on Restate and DBOS.`;
 
@@ -112,6 +115,7 @@ const experiment = new Map([
 	['mesh-pods', { run: joinPods, engines: ['kubernetes', 'etcd'] }],
 	['mesh', { run: mesh, engines: [] }],
 	['overload', { run: overloadShop, engines: values.postgres ? ['postgres'] : [] }],
+	['regions', { run: regions, engines: ['postgres'] }],
 	['sagas', { run: sagas, engines: sagaBench.engines ?? [] }],
 ]).get(positionals.join(' '));
 if (experiment === undefined) {

@@ -80,7 +80,16 @@ async function besideStandby(servers: TestServers, signal: AbortSignal) {
 			await sleep(20, undefined, { signal });
 	};
 	const close = () => opened.disposeAsync();
-	return { primary, standby, link, fleet, read, until, besidePrimary, [Symbol.asyncDispose]: close };
+	return {
+		primary,
+		standby,
+		link,
+		fleet,
+		read,
+		until,
+		besidePrimary,
+		[Symbol.asyncDispose]: close,
+	};
 }
 
 test('a standby serves weak reads beside all that waits for its primary', options, async (t) => {

@@ -64,26 +64,47 @@ async function runWith(replication: 'asynchronous' | 'synchronous'): Promise<voi
 		({ kind, error, calledAt, returnedAt }) =>
 			kind !== 'write in eu' && (error !== undefined || returnedAt - calledAt > SLOW_MS),
 	);
-	const recoveryMs = Math.round(Math.max(...suffered.map(({ returnedAt }) => returnedAt)) - promotedAt);
+	const recoveryMs = Math.round(
+		Math.max(...suffered.map(({ returnedAt }) => returnedAt)) - promotedAt,
+	);
 	const { entries } = await layout.caller.client(Journal).all();
 	const { acknowledged, lost, repeated } = durability(calls, entries);
 	const lostMs = Math.round(Math.max(0, ...lost.map(({ returnedAt }) => vanishedAt - returnedAt)));
-	const failed = (level: Kind) => suffered.filter(({ kind, error }) => kind === level && error).length;
+	const failed = (level: Kind) =>
+		suffered.filter(({ kind, error }) => kind === level && error).length;
 	const weakFailed = { eventual: failed('eventual'), causal: failed('causal') };
 	report(
-		{ ...common, phase: 'failover', recoveryMs, weakFailed, acknowledged, lost: lost.length, lostMs, repeated },
-		recoveryMs <= RECOVERY_MS && weakFailed.eventual === 0 && repeated === 0 && (!isSynchronous || lost.length === 0),
+		{
+			...common,
+			phase: 'failover',
+			recoveryMs,
+			weakFailed,
+			acknowledged,
+			lost: lost.length,
+			lostMs,
+			repeated,
+		},
+		recoveryMs <= RECOVERY_MS &&
+			weakFailed.eventual === 0 &&
+			repeated === 0 &&
+			(!isSynchronous || lost.length === 0),
 	);
 
-	const before = calls.filter(({ kind, returnedAt }) => kind === 'write in eu' || returnedAt < vanishedAt);
-	const verdictsOf = (part: readonly Call[]) => ({ strong: linearizability(part, 'strong'), causal: sessions(part) });
+	const before = calls.filter(
+		({ kind, returnedAt }) => kind === 'write in eu' || returnedAt < vanishedAt,
+	);
+	const verdictsOf = (part: readonly Call[]) => ({
+		strong: linearizability(part, 'strong'),
+		causal: sessions(part),
+	});
 	const [untilFailover, whole] = [verdictsOf(before), verdictsOf(calls)];
 	// Stale reads show that the check can fail.
 	const eventualAsStrong = linearizability(before, 'eventual');
 	const required = Object.values(lost.length === 0 ? whole : untilFailover);
 	report(
 		{ ...common, phase: 'history', calls: calls.length, untilFailover, whole, eventualAsStrong },
-		required.every((verdict) => verdict === 'ok') && (isSynchronous || eventualAsStrong === 'violation'),
+		required.every((verdict) => verdict === 'ok') &&
+			(isSynchronous || eventualAsStrong === 'violation'),
 	);
 }
 
@@ -103,5 +124,11 @@ function figuresOf(calls: readonly Call[]): object {
 	const times = good.map(({ calledAt, returnedAt }) => returnedAt - calledAt).sort((a, b) => a - b);
 	const at = (share: number) => Math.round(times[Math.floor(share * times.length)] ?? Number.NaN);
 	const local = good.filter(({ isLocal }) => isLocal).length;
-	return { calls: calls.length, failed: calls.length - good.length, local, p50Ms: at(0.5), p95Ms: at(0.95) };
+	return {
+		calls: calls.length,
+		failed: calls.length - good.length,
+		local,
+		p50Ms: at(0.5),
+		p95Ms: at(0.95),
+	};
 }

@@ -5,8 +5,8 @@ import { app, contract, service } from 'flotilla';
 import { type Fleet, run, staticRegistry } from 'flotilla/run';
 import { z } from 'zod';
 import type * as TestingLink from '../../../packages/engines/postgres/src/testing-link.ts';
-import { privateServers } from '../load/counted-postgres.ts';
 import { rowsAt } from '../checkout/postgres-server.ts';
+import { privateServers } from '../load/counted-postgres.ts';
 
 // The package does not export the link of its tests.
 const linkUrl = new URL('./testing-link.ts', import.meta.resolve('@flotilla/postgres'));
@@ -35,7 +35,10 @@ const sql = 'create table entries (writer text not null, number integer not null
 const Last = z.object({ number: z.int(), standby: z.boolean() });
 
 function appIn(instance: Region) {
-	const options = { migrations: [{ name: '0001', sql }], database: { dialect: 'postgres' } } as const;
+	const options = {
+		migrations: [{ name: '0001', sql }],
+		database: { dialect: 'postgres' },
+	} as const;
 	const journal = service(Journal, options, ({ read, tx }) => ({
 		queries: {
 			async last({ writer }) {
@@ -46,7 +49,9 @@ function appIn(instance: Region) {
 				);
 				return { number, instance, isStandby: standby };
 			},
-			all: async () => ({ entries: await read((t) => t.all(Entry)`select writer, number from entries`) }),
+			all: async () => ({
+				entries: await read((t) => t.all(Entry)`select writer, number from entries`),
+			}),
 		},
 		commands: {
 			append: ({ writer, number }) =>

@@ -41,7 +41,8 @@ test('an instance without its primary is spared the calls that need it, and gets
 	const client = caller.client(Prices);
 	for (let calls = 0; ; calls++) {
 		const { code, message } = await client.get().catch((error) => error);
-		if (code === 'FLOTILLA_UNAVAILABLE' && /with FLOTILLA_DATABASE_UNAVAILABLE/.test(message)) break;
+		if (code === 'FLOTILLA_UNAVAILABLE' && /with FLOTILLA_DATABASE_UNAVAILABLE/.test(message))
+			break;
 		assert.ok(calls < 200, 'the breaker stays closed');
 	}
 	assert.equal((await caller.health()).ready, true);

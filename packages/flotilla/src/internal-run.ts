@@ -15,4 +15,4 @@ export { preloadRuntime } from './run/preload.ts';
 export { checkData, checkOptions, checkServices } from './run/run.ts';
 export { type SagaChecker, sagaChecker } from './run/saga-checker.ts';
 export { checkShards } from './run/shard-options.ts';
-export type { StoredData } from './run/stored-data.ts';
+export { hasEmbeddedFile, pgliteOf, type StoredData } from './run/stored-data.ts';

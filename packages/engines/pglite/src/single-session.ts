@@ -1,5 +1,5 @@
 import { PGlite } from '@electric-sql/pglite';
-import { openEmbedded } from '@flotilla/postgres/embedded';
+import { EmbeddedServer } from '@flotilla/postgres/embedded';
 import { postgresError } from '@flotilla/postgres/protocol';
 import { isFlotillaError } from 'flotilla';
 import type { Database, OpenDatabaseOptions } from 'flotilla/engine';
@@ -14,6 +14,7 @@ const LOCK_NOT_AVAILABLE = '55P03';
 export class SingleSession implements AsyncDisposable {
 	readonly pglite: PGlite;
 	readonly #lockWaits: LockWaits;
+	readonly #server: EmbeddedServer;
 	#decision = Promise.withResolvers<true>();
 
 	static async start(dataDir: string, extensions: readonly string[] = []): Promise<SingleSession> {
@@ -29,12 +30,12 @@ export class SingleSession implements AsyncDisposable {
 	private constructor(pglite: PGlite, lockWaits: LockWaits) {
 		this.pglite = pglite;
 		this.#lockWaits = lockWaits;
+		this.#server = new EmbeddedServer(() => new SessionSocket(pglite, lockWaits));
 	}
 
-	/** Closing the result leaves PGlite open. */
+	/** Several services may be open at once. Closing the result leaves PGlite open. */
 	async open(name: string, options: OpenDatabaseOptions): Promise<Database> {
-		const connect = () => new SessionSocket(this.pglite, this.#lockWaits);
-		const database = await openEmbedded(name, connect, options);
+		const database = await this.#server.open(name, options);
 		const patiently = <T>(run: () => Promise<T>) => this.#retryWhileLocked(name, run);
 		return {
 			name,
@@ -42,6 +43,7 @@ export class SingleSession implements AsyncDisposable {
 			// Services take the same paths as on a server.
 			kind: 'server',
 			isSingleSession: true,
+			hostedBy: options.hostedBy,
 			transaction: (work, isolation) => patiently(() => database.transaction(work, isolation)),
 			snapshot: (work, isolation) => patiently(() => database.snapshot(work, isolation)),
 			exclusive: (work) => patiently(() => database.exclusive(work)),

@@ -14,6 +14,8 @@ export interface Candidates {
 	readonly service: string;
 	/** The name of its database or schema. */
 	readonly name: string;
+	/** Whether it shares tables with other services, and so should not get a database to itself. */
+	readonly isSharing: boolean;
 	/** Connects to the database of the URL. */
 	connectToUrl(): Promise<PostgresConnection>;
 	/** Connects to the database of the service. */
@@ -25,13 +27,13 @@ export interface Candidates {
 const contents = { nothing: 0, incompleteRestore: 1, movedAway: 2, data: 3 } as const;
 
 /**
- * Returns the place that has the data of the service. Without data it is a database, if that exists or the role can create it.
- * Creates nothing.
+ * Returns the place that has the data of the service. Without data it is a database, if that exists, or if the role can create it
+ * and the service shares no tables. Creates nothing.
  *
  * @throws {FlotillaError} `FLOTILLA_DATA_MISMATCH`: both places have data.
  */
 export async function choosePlace(candidates: Candidates): Promise<Place> {
-	const { service, name, connectToUrl, connectToOwn, schemasIn } = candidates;
+	const { service, name, isSharing, connectToUrl, connectToOwn, schemasIn } = candidates;
 	const [database, schema] = [{ database: name }, { schema: name }];
 	const inDatabase = async (): Promise<number> => {
 		const own = await connectToOwn();
@@ -52,7 +54,8 @@ export async function choosePlace(candidates: Candidates): Promise<Place> {
 				(select rolcreatedb or rolsuper from pg_roles where rolname = current_user) as may_create`);
 		const { is_there: isThere, is_shared: isShared, may_create: mayCreate } = rows[0] ?? {};
 		const inSchema = await contentOf(shared, schemasIn(schema));
-		if (inSchema === contents.nothing) return isThere || mayCreate ? database : schema;
+		if (inSchema === contents.nothing)
+			return isThere || (mayCreate && !isSharing) ? database : schema;
 		if (!isThere) return schema;
 		const own = await inDatabase();
 		// A role with the name of the service has that schema on its search path, so both may be the same tables.

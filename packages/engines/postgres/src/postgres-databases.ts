@@ -37,6 +37,7 @@ import {
 	isSeparate,
 	PLATFORM_SCHEMA,
 	type PlatformSchemas,
+	platformSchemaOf,
 	searchPathFor,
 	usualSearchPath,
 } from './schemas.ts';
@@ -82,7 +83,7 @@ export interface PostgresOptions {
 	readonly listenUrl?: PostgresUrl | undefined;
 	/**
 	 * Default: each service stays where its data is. A new one gets a database if that exists or the user may create it, and
-	 * otherwise a schema.
+	 * otherwise a schema. Without a `prefix`, services that share tables create no database.
 	 */
 	readonly layout?: PostgresLayout;
 	/** A prefix for the name of each database or schema: `a-z`, `0-9` and `_`. Default: none. */
@@ -157,20 +158,29 @@ export class PostgresDatabases implements Databases {
 		}
 	}
 
-	async #placementOf(name: string, { together }: OpenDatabaseOptions): Promise<Placement> {
+	async #placementOf(
+		name: string,
+		{ together, declaration }: OpenDatabaseOptions,
+	): Promise<Placement> {
 		const names = together?.includes(name) ? together : [name];
 		const placements = this.#placements.getOrInsertComputed(names, () => this.#place(names));
-		return (await placements).get(name) as Placement;
+		const placement = (await placements).get(name) as Placement;
+		if ('schema' in placement.place || declaration?.sharedBy === undefined) return placement;
+		// That place was chosen without the declaration.
+		return (await this.#place([name], declaration)).get(name) as Placement;
 	}
 
-	async #place(names: readonly string[]): Promise<ReadonlyMap<string, Placement>> {
+	async #place(
+		names: readonly string[],
+		declaration: DatabaseDeclaration = {},
+	): Promise<ReadonlyMap<string, Placement>> {
 		const placements = new Map<string, Placement>();
 		const byLogin = new Map<string, string[]>();
 		for (const name of names) {
 			const servers = serversOf(this.#options.url, 'url', name);
 			const physicalName = this.#physicalName(name);
 			try {
-				const place = await this.#placeOf(name, servers);
+				const place = await this.#placeOf(name, servers, declaration);
 				const mayShare = 'schema' in place && names.length > 1;
 				if (mayShare) await servers.refresh();
 				const neighbors = mayShare ? byLogin.getOrInsert(servers.login, []) : [];
@@ -250,9 +260,10 @@ export class PostgresDatabases implements Databases {
 			});
 		const schemasIn = (place: Place) => this.#schemasIn(name, place);
 		try {
-			const place = await this.#placeOf(name, servers);
+			const place = await this.#placeOf(name, servers, declaration);
 			const other = 'schema' in place ? { database: physicalName } : { schema: physicalName };
-			return await inspect({ place, other, servers, connect, schemasIn });
+			const found = await inspect({ place, other, servers, connect, schemasIn });
+			return declaration.sharedBy && 'database' in place ? { ...found, isApart: true } : found;
 		} catch (error) {
 			throw unavailable(physicalName, servers, error);
 		}
@@ -287,13 +298,19 @@ export class PostgresDatabases implements Databases {
 			: { database: physicalName };
 	}
 
-	async #placeOf(service: string, servers: Servers): Promise<Place> {
+	async #placeOf(
+		service: string,
+		servers: Servers,
+		{ sharedBy }: DatabaseDeclaration,
+	): Promise<Place> {
 		const place = this.#configuredPlace(service);
 		if (this.#options.layout !== undefined) return place;
 		const own = { ...this.#connectionTo(service, place, defaultLimits), isTool: true };
 		return choosePlace({
 			service,
 			name: own.physicalName,
+			// A declared schema gets no prefix, so apps with different ones would meet in it.
+			isSharing: sharedBy !== undefined && !this.#options.prefix,
 			connectToUrl: () => connectTo(servers, administrative(own)),
 			connectToOwn: () => connectTo(servers, own),
 			schemasIn: (one) => this.#schemasIn(service, one),
@@ -303,7 +320,7 @@ export class PostgresDatabases implements Databases {
 	#schemasIn(name: string, place: Place): PlatformSchemas {
 		if ('database' in place) return { declared: PLATFORM_SCHEMA, portable: undefined };
 		// An existing database may have a schema with the name of the service.
-		return { declared: `${this.#physicalName(name)}_flotilla`, portable: place.schema };
+		return { declared: platformSchemaOf(this.#physicalName(name)), portable: place.schema };
 	}
 
 	#connectionTo(name: string, place: Place, limits: Limits): ServiceConnection {

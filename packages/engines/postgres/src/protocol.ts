@@ -7,6 +7,6 @@
 export { encodeParameters, toParameter } from './encoding.ts';
 export { isStale, postgresError } from './postgres-errors.ts';
 export { resultOf, type StatementResponse } from './result.ts';
-export { PLATFORM_SCHEMA, searchPathFor } from './schemas.ts';
+export { PLATFORM_SCHEMA, platformSchemaOf, searchPathFor } from './schemas.ts';
 export { applying, migrationSettingsOf, settingsOf, UNLIMITED } from './settings.ts';
 export { type PostgresStatement, StatementTexts, unprepared } from './statement-texts.ts';

@@ -7,6 +7,11 @@ import { schemaOf } from 'flotilla/internal';
 /** The platform's schema in a database that belongs to one service. */
 export const PLATFORM_SCHEMA = 'flotilla';
 
+/** The platform's schema for a service in a database that is named after something else. */
+export function platformSchemaOf(service: string): string {
+	return `${service.replaceAll('-', '_')}_${PLATFORM_SCHEMA}`;
+}
+
 /** Where the platform's tables of a service may be. */
 export interface PlatformSchemas {
 	/** The schema that they get if the service declares PostgreSQL from its first start. */

@@ -20,6 +20,8 @@ export interface Database {
 	readonly kind: DatabaseKind;
 	/** Whether a server runs inside this process with one session for all its services, as PGlite does. Default: `false`. */
 	readonly isSingleSession?: boolean | undefined;
+	/** With `isSingleSession`: see `OpenDatabaseOptions.hostedBy`. */
+	readonly hostedBy?: string | undefined;
 	/** A copy for `causal` and `eventual` reads; absent if there is none, so that all reads are strong. */
 	readonly replica?: ReadReplica | undefined;
 	/**
@@ -211,7 +213,10 @@ export interface DatabaseDeclaration {
 	 * has; without a server it runs on PGlite. `sqlite` runs only on SQLite. Default: `portable`.
 	 */
 	readonly dialect?: 'portable' | Dialect;
-	/** For `postgres`: the schema of its tables, which may exist already. Letters, digits, `_` and `-`. Default: `public`. */
+	/**
+	 * For `postgres`: the schema of its tables, which may exist already. Letters, digits, `_` and `-`. Default: `public`.
+	 * Services of an app that name the same schema share its tables.
+	 */
 	readonly schema?: string;
 	/**
 	 * For `postgres`: further schemas for names without one, such as that of its extensions. A server adds the search path of
@@ -241,6 +246,8 @@ export interface DatabaseDeclaration {
 	 * Declare it only if no key, order or comparison depends on those times. Default: `false`.
 	 */
 	readonly sharedNow?: boolean;
+	/** All services that must be in its database because they share tables, in the order of the app. Only `app()` sets it. */
+	readonly sharedBy?: readonly string[] | undefined;
 }
 
 /**
@@ -400,7 +407,9 @@ export interface Databases {
 	 */
 	check?(
 		name: string,
-		options: Pick<OpenDatabaseOptions, 'directory' | 'declaration'> & { readonly exists: boolean },
+		options: Pick<OpenDatabaseOptions, 'directory' | 'declaration' | 'hostedBy'> & {
+			readonly exists: boolean;
+		},
 	): Promise<void>;
 
 	/**
@@ -446,6 +455,8 @@ export interface DatabaseInspection {
 	readonly id: string | undefined;
 	/** If the database is empty: another location on the server that has tables of this service. */
 	readonly otherLocation?: string;
+	/** Whether the service has a database to itself, although its declaration has `sharedBy`. */
+	readonly isApart?: boolean;
 }
 
 export interface OpenDatabaseOptions {
@@ -453,6 +464,11 @@ export interface OpenDatabaseOptions {
 	readonly directory: string;
 	/** The option `database` of the service. Default: portable SQL. */
 	readonly declaration?: DatabaseDeclaration | undefined;
+	/**
+	 * For PGlite: another service whose files hold this database too. Services in the same files must be opened with the same
+	 * `together`, and declare the same extensions. Default: it has its own files.
+	 */
+	readonly hostedBy?: string | undefined;
 	/**
 	 * The share of transactions whose function runs twice on purpose, 0 to 1. Default: 0. It finds
 	 * functions with side effects. Engines that rerun transactions anyway may ignore it.

@@ -29,7 +29,7 @@ export function isEmbedded(kind: string | undefined): kind is EmbeddedEngine {
 
 /** The content of `SERVICE.storage.json`: where the database of a service is. */
 export type StorageRecord =
-	| { readonly engine: EmbeddedEngine | 'replicated' }
+	| { readonly engine: EmbeddedEngine | 'replicated'; readonly hostedBy?: string | undefined }
 	| { readonly engine: 'server'; readonly location: string; readonly id: string };
 
 export function recordFile(service: string): string {
@@ -76,7 +76,8 @@ export async function readRecord(
 ): Promise<StorageRecord> {
 	const file = `${path}/${recordFile(service)}`;
 	const text = (await readWhole(disk, path, recordFile(service))) ?? '';
-	const { engine, location, id } = parse(text, file, RECORD_FORMAT);
+	const { engine, location, id, hostedBy } = parse(text, file, RECORD_FORMAT);
+	if (engine === 'pglite' && typeof hostedBy === 'string') return { engine, hostedBy };
 	if (engine === 'sqlite' || engine === 'pglite' || engine === 'replicated') return { engine };
 	if (engine === 'server' && typeof location === 'string' && typeof id === 'string') {
 		return { engine, location, id };

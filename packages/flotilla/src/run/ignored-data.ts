@@ -2,7 +2,7 @@ import type { DatabaseInspection } from '../host/database.ts';
 import { basename } from '../node/paths.ts';
 import { type EmbeddedEngine, isEmbedded } from './data-description.ts';
 import type { Directories } from './data-directories.ts';
-import { isDatabase, locationOf, removalOf, type StoredData } from './stored-data.ts';
+import { hostOf, isDatabase, locationOf, removalOf, type StoredData } from './stored-data.ts';
 
 /** Where a start would keep the database of a service. */
 export type Target =
@@ -43,9 +43,10 @@ export function ignoredData(start: Start): readonly string[] {
 	return [];
 }
 
-/** The data of services that the app no longer has. */
+/** The data of services that the app no longer has, unless their files also hold that of a present one. */
 export function orphans({ stored, services }: Start): readonly StoredData[] {
-	return stored.filter(({ service }) => !services.includes(service));
+	const used = stored.filter(({ service }) => services.includes(service)).map(hostOf);
+	return stored.filter(({ service }) => !services.includes(service) && !used.includes(service));
 }
 
 function* otherEngine({ directories, served }: Start): Iterable<string> {

@@ -14,6 +14,8 @@ export const runLimits = {
 	adminBodyLength: 8_388_608,
 	/** Databases on servers whose migrations `flotilla migrate` commits together. Each holds a connection until then. */
 	migratedTogether: 32,
+	/** How long a start retries a rejected migration, while another process may still add the shared tables that it needs. */
+	sharedTablesWaitMs: 30_000,
 	/** Interval at which a process reads the files of its tokens and certificates. */
 	secretPollIntervalMs: 1_000,
 } as const;

@@ -45,14 +45,17 @@ export async function neighboursAmong<T extends PlannedDatabase>(
 	const mayRefer = (group: readonly T[]): boolean =>
 		group.length > 1 && group.some(({ plan }) => plan.declaration?.dialect === 'postgres');
 	const onServer = plans.filter(
-		({ database: { kind, dialect, isSingleSession } }) =>
-			kind === 'server' && dialect === 'postgres' && !isSingleSession,
+		({ database: { kind, dialect } }) => kind === 'server' && dialect === 'postgres',
 	);
 	if (!mayRefer(onServer)) return [];
 	const query = sql`select concat_ws('/', extract(epoch from pg_postmaster_start_time()), current_database()) as id`;
 	const ids = new Map<T, unknown>();
-	for (const one of onServer)
-		ids.set(one, (await one.database.snapshot((session) => session.query(query))).rows[0]?.id);
+	for (const one of onServer) {
+		const { database } = one;
+		// Two of PGlite may have started at the same time.
+		if (database.isSingleSession) ids.set(one, database.hostedBy ?? database.name);
+		else ids.set(one, (await database.snapshot((session) => session.query(query))).rows[0]?.id);
+	}
 	return [...Map.groupBy(onServer, (one) => ids.get(one)).values()].filter(mayRefer);
 }
 
@@ -73,11 +76,28 @@ export async function migrateInOrder(
 		});
 	try {
 		if (parts.history !== undefined) await replay(participants, parts);
+		// These may lack migrations of the platform.
+		for (const one of participants) if (!isWaiting(one)) await parts.migrate([one]);
 		await takeTurns(participants, parts);
 	} catch (cause) {
 		const names = participants.map(({ database }) => `'${database.name}'`).join(', ');
 		throw afterCommits(cause, `The migrations of ${names} commit in turn`);
 	}
+}
+
+/**
+ * Migrates services that share tables at a start.
+ *
+ * @param isPartial Whether other processes migrate some of those services, and may wait for a step of these.
+ */
+export async function migrateInTurn(
+	plans: readonly PlannedDatabase[],
+	parts: Pick<OrderParts, 'check' | 'migrate'> & { readonly isPartial: boolean },
+): Promise<void> {
+	const participants: Participant[] = [];
+	for (const one of plans) participants.push(participantOf(one, await parts.check([one])));
+	for (const one of participants) if (!isWaiting(one)) await parts.migrate([one]);
+	await takeTurns(participants, parts);
 }
 
 function afterCommits(cause: unknown, reason: string): unknown {
@@ -107,20 +127,30 @@ async function participantsAmong(
 ): Promise<readonly Participant[]> {
 	const participants: Participant[] = [];
 	for (const group of await neighboursAmong(plans)) {
-		const outdated: Participant[] = [];
-		for (const one of group) {
-			const pending = await check([one]);
-			const done = one.plan.service.findIndex(({ name }) =>
-				pending.some((step) => step.name === name),
-			);
-			if (done !== -1) outdated.push({ ...one, done });
-		}
+		const all: Participant[] = [];
+		for (const one of group) all.push(participantOf(one, await check([one])));
+		const outdated = all.filter(isWaiting);
 		participants.push(
-			...outdated.filter((one) => outdated.some((other) => other !== one && areLinked(one, other))),
+			...all.filter(
+				(one) =>
+					// One session cannot hold two transactions.
+					one.database.isSingleSession ||
+					(isWaiting(one) && outdated.some((other) => other !== one && areLinked(one, other))),
+			),
 		);
 	}
 	const placeOf = ({ database }: Participant): number => listed.indexOf(database.name);
 	return participants.toSorted((left, right) => placeOf(left) - placeOf(right));
+}
+
+function participantOf(one: PlannedDatabase, pending: readonly PendingMigration[]): Participant {
+	const { service } = one.plan;
+	const done = service.findIndex(({ name }) => pending.some((step) => step.name === name));
+	return { ...one, done: done === -1 ? service.length : done };
+}
+
+function isWaiting({ done, plan }: Participant): boolean {
+	return done < plan.service.length;
 }
 
 /** Any schema can be named in a migration. New services have no running version for which their commits must be one. */
@@ -151,8 +181,10 @@ async function replay(participants: readonly Participant[], parts: OrderParts): 
 }
 
 /** A service whose migrations are rejected tries again after the others. Only services that block each other go step by step. */
-async function takeTurns(participants: readonly Participant[], parts: OrderParts): Promise<void> {
-	const isWaiting = ({ done, plan }: Participant): boolean => done < plan.service.length;
+async function takeTurns(
+	participants: readonly Participant[],
+	parts: Pick<OrderParts, 'migrate'> & { readonly isPartial?: boolean },
+): Promise<void> {
 	const progress = (): number => participants.reduce((sum, { done }) => sum + done, 0);
 	while (participants.some(isWaiting)) {
 		const [waiting, before] = [participants.filter(isWaiting), progress()];
@@ -161,7 +193,7 @@ async function takeTurns(participants: readonly Participant[], parts: OrderParts
 			const rejection = await attempt(one, one.plan.service.length, parts);
 			if (rejection !== undefined) rejections.push(rejection);
 		}
-		if (rejections.length > 1 && progress() === before) {
+		if ((rejections.length > 1 || parts.isPartial) && progress() === before) {
 			for (const one of waiting) await attempt(one, one.done + 1, parts);
 		}
 		if (progress() === before) throw together(rejections);
@@ -172,7 +204,7 @@ async function takeTurns(participants: readonly Participant[], parts: OrderParts
 async function attempt(
 	one: Participant,
 	wanted: number,
-	{ migrate }: OrderParts,
+	{ migrate }: Pick<OrderParts, 'migrate'>,
 ): Promise<FlotillaError | undefined> {
 	const { service, declaration } = one.plan;
 	const count = Math.max(
@@ -193,7 +225,8 @@ async function attempt(
 	return undefined;
 }
 
-function isRejection(error: unknown): error is FlotillaError {
+/** Whether the server has rejected the SQL of a migration. */
+export function isRejection(error: unknown): error is FlotillaError {
 	if (!isFlotillaError(error, 'FLOTILLA_MIGRATION_FAILED')) return false;
 	const { cause } = error;
 	return (
@@ -205,6 +238,7 @@ function isRejection(error: unknown): error is FlotillaError {
 
 /** Any of the rejections may be the cause of the others. */
 function together(rejections: readonly FlotillaError[]): FlotillaError {
+	if (rejections.length === 1) return rejections[0] as FlotillaError;
 	const message = rejections.map(({ message }) => message).join(' ');
 	return new FlotillaError('FLOTILLA_MIGRATION_FAILED', message, { cause: rejections[0] });
 }

@@ -33,8 +33,7 @@ export async function openDatabases(
 		for (const { contract, database: declaration } of owners) {
 			const { name } = contract;
 			const options = {
-				directory: storage.directoryOf(name),
-				declaration,
+				...storage.placeOf(name),
 				rerunShare,
 				among: owners.length,
 				together,

@@ -167,6 +167,7 @@ async function start(
 		await storage.record(directory);
 		storage.warnOfUnused(telemetry);
 		if (options.host === undefined) storage.warnOfPglite(telemetry);
+		storage.warnOfUnshared(telemetry);
 		if (engine?.capacities) await warnOfConnections(engine, [...databases.keys()], telemetry);
 		await warnOfUnusedFeatures({ app, services, databases, storage, telemetry });
 		await fleet.start();

@@ -1,5 +1,5 @@
 import { FlotillaError, isFlotillaError } from '../errors/flotilla-error.ts';
-import type { DatabaseDeclaration, Databases } from '../host/database.ts';
+import type { DatabaseDeclaration, Databases, OpenDatabaseOptions } from '../host/database.ts';
 import type { Host } from '../host/host.ts';
 import { writeWhole } from '../host/whole-file.ts';
 import { relative } from '../node/paths.ts';
@@ -29,6 +29,7 @@ import {
 	hasEmbeddedFile,
 	isDatabase,
 	locationOf,
+	pgliteOf,
 	removalOf,
 	type StoredData,
 	storedData,
@@ -47,7 +48,7 @@ export interface StorageOptions {
 
 /** Where the services of a process keep their data. Finds existing data before a start, and records new data after it. */
 export class Storage {
-	readonly #app: string;
+	readonly #app: App;
 	readonly #options: StorageOptions;
 	readonly #start: Start;
 
@@ -79,12 +80,12 @@ export class Storage {
 				directories.own !== directories.main,
 		};
 		const problems = ignoredData(start);
-		if (problems.length === 0) return new Storage(app.name, options, start);
+		if (problems.length === 0) return new Storage(app, options, start);
 		const message = `'${app.name}' did not start, because it would ignore existing data. Nothing was changed.`;
 		throw new FlotillaError('FLOTILLA_DATA_MISMATCH', [message, ...problems].join('\n'));
 	}
 
-	private constructor(app: string, options: StorageOptions, start: Start) {
+	private constructor(app: App, options: StorageOptions, start: Start) {
 		this.#app = app;
 		this.#options = options;
 		this.#start = start;
@@ -106,13 +107,21 @@ export class Storage {
 		const { own, main } = this.#start.directories;
 		const engine = this.#start.served.get(service)?.engine;
 		if (engine === undefined || engine === 'replicated') return own.path;
-		return (this.#stored(service, engine)?.directory ?? main).path;
+		const data = this.#pgliteOf(service)?.data ?? this.#stored(service, engine);
+		return (data?.directory ?? main).path;
+	}
+
+	/** The options that lead an engine to the database of a service. */
+	placeOf(service: string): Pick<OpenDatabaseOptions, 'directory' | 'declaration' | 'hostedBy'> {
+		const { hostedBy, declaration = declarationOf(service, this.#options) } =
+			this.#pgliteOf(service) ?? {};
+		return { directory: this.directoryOf(service), declaration, hostedBy };
 	}
 
 	/** Opens and locks the directory of this process. */
 	openDirectory(): Promise<DataDirectory> {
 		const { host, dataDir } = this.#options;
-		return openDataDirectory(host, dataDir, { app: this.#app, appDir: this.#appDir });
+		return openDataDirectory(host, dataDir, { app: this.#app.name, appDir: this.#appDir });
 	}
 
 	/** Creates the directory that this process shares with others, if it is missing. */
@@ -121,7 +130,7 @@ export class Storage {
 		if (main === own || main.description !== undefined) return;
 		rejectUnknownDatabases(main.path, main.names);
 		await this.#options.host.disk.makeDirectory(main.path);
-		const description = { format: 1, app: this.#app, databases: [], appDir: '.' };
+		const description = { format: 1, app: this.#app.name, databases: [], appDir: '.' };
 		await this.#writeShared(main.path, DESCRIPTION_FILE, `${JSON.stringify(description)}\n`);
 	}
 
@@ -139,11 +148,7 @@ export class Storage {
 				data?.record !== undefined ||
 				data?.directory.description?.databases.includes(contract.name) === true;
 			try {
-				await engine.check?.(contract.name, {
-					directory: this.directoryOf(contract.name),
-					exists,
-					declaration,
-				});
+				await engine.check?.(contract.name, { ...this.placeOf(contract.name), exists });
 			} catch (cause) {
 				if (data === undefined || hasEmbeddedFile(data) || !isFlotillaError(cause)) throw cause;
 				const message = `The database of '${contract.name}' is missing: ${locationOf(data)}. Nothing was changed. Restore it. To start empty, or if you have moved the data, ${removalOf(data)}.`;
@@ -175,10 +180,32 @@ export class Storage {
 			if (target?.engine !== 'pglite') continue;
 			telemetry.log('warn', 'the database is PGlite, which is for development only', {
 				service,
-				data: `${this.directoryOf(service)}/${service}.pglite`,
+				data: `${this.directoryOf(service)}/${this.#hostOf(service)}.pglite`,
 				remedy:
 					"A power failure can destroy it. In production, set 'databases' to a PostgreSQL server.",
 			});
+		}
+	}
+
+	/** Warns of each service that names the schema of another, but is not in its database. */
+	warnOfUnshared(telemetry: Telemetry): void {
+		for (const [service, target] of this.#start.served) {
+			const sharedBy = declarationOf(service, this.#options)?.sharedBy ?? [];
+			const isApart =
+				target?.engine === 'server'
+					? target.isApart
+					: sharedBy.some((other) => this.#hostOf(other) !== this.#hostOf(service));
+			if (!isApart) continue;
+			telemetry.log(
+				'warn',
+				'services that name one schema have separate databases, and share no tables',
+				{
+					service,
+					sharedBy: sharedBy.join(', '),
+					remedy:
+						"To share them, restore a backup into a new data directory, or into `postgres({ url, layout: 'schema' })`. Otherwise give each service its own schema.",
+				},
+			);
 		}
 	}
 
@@ -220,12 +247,22 @@ export class Storage {
 		return relative(own.path, main.path) || '.';
 	}
 
+	#pgliteOf(service: string): ReturnType<typeof pgliteOf> | undefined {
+		if (this.#start.served.get(service)?.engine !== 'pglite') return undefined;
+		return pgliteOf(this.#app, service, this.#start.stored);
+	}
+
+	#hostOf(service: string): string {
+		return pgliteOf(this.#app, service, this.#start.stored).hostedBy ?? service;
+	}
+
 	#stored(service: string, kind: StoredData['kind']): StoredData | undefined {
 		return this.#start.stored.find((data) => data.service === service && data.kind === kind);
 	}
 
 	async #recordOf(service: string, target: Target): Promise<StorageRecord | undefined> {
-		if (target.engine !== 'server') return { engine: target.engine };
+		if (target.engine !== 'server')
+			return { engine: target.engine, hostedBy: this.#pgliteOf(service)?.hostedBy };
 		// A new database gets its id with its first migration.
 		const { location, id } =
 			target.id === undefined ? ((await inspect(service, this.#options)) ?? target) : target;

@@ -1,4 +1,6 @@
+import type { DatabaseDeclaration, OpenDatabaseOptions } from '../host/database.ts';
 import type { Disk } from '../host/disk.ts';
+import type { App } from '../service/app.ts';
 import { isEmbedded, readRecord, recordFile, type StorageRecord } from './data-description.ts';
 import type { Directory } from './data-directories.ts';
 
@@ -70,18 +72,57 @@ export function isDatabase({ kind }: StoredData): boolean {
 }
 
 export function hasEmbeddedFile(data: StoredData): boolean {
-	return isEmbedded(data.kind) && data.files.includes(fileOf(data));
+	return isEmbedded(data.kind) && data.directory.names.includes(fileOf(data));
 }
 
-function fileOf({ service, kind }: StoredData): string {
-	return `${service}.${kind}`;
+function fileOf(data: StoredData): string {
+	return `${hostOf(data)}.${data.kind}`;
+}
+
+/** The service after which the files with the data are named. */
+export function hostOf({ service, record }: StoredData): string {
+	return (record?.engine === 'pglite' && record.hostedBy) || service;
+}
+
+/**
+ * Returns the PGlite of a service. Existing data stays where it is, and a new service joins those with which it shares tables.
+ * There is no `data` if that PGlite is new.
+ */
+export function pgliteOf(
+	{ services }: App,
+	name: string,
+	stored: readonly StoredData[],
+): Pick<OpenDatabaseOptions, 'declaration' | 'hostedBy'> & {
+	readonly data: StoredData | undefined;
+} {
+	const locate = (service: string, { sharedBy = [] }: DatabaseDeclaration = {}) => {
+		const [data] = [service, ...sharedBy].flatMap((one) =>
+			stored.filter((data) => data.service === one && data.kind === 'pglite'),
+		);
+		return { data, host: data === undefined ? (sharedBy[0] ?? service) : hostOf(data) };
+	};
+	const own = services.find(({ contract }) => contract.name === name)?.database;
+	const { data, host } = locate(name, own);
+	const extensions = services
+		.filter(({ contract, database }) => locate(contract.name, database).host === host)
+		.flatMap(({ database }) => database?.extensions ?? []);
+	return {
+		data,
+		hostedBy: host === name ? undefined : host,
+		declaration: { ...own, extensions: [...new Set(extensions)] },
+	};
 }
 
 /** Says where the data is. */
-export function locationOf({ service, kind, directory: { path }, record }: StoredData): string {
+export function locationOf(data: StoredData): string {
+	const {
+		kind,
+		directory: { path },
+		record,
+	} = data;
 	if (record?.engine === 'server') return record.location;
 	if (kind === 'replicated') return `the replicated databases in ${path}`;
-	return `${path}/${service}.${kind}`;
+	return `${path}/${fileOf(data)}`;
 }
 
 /** Says how to give the data up, as an instruction. */

@@ -73,7 +73,7 @@ export function app(
 			`The app '${name}' lacks the service of ${addressOf(current)}, which serves ${addressOf(contract)}.`,
 		);
 	}
-	const all = own.map((service) => {
+	const all = withSharedDatabases(own).map((service) => {
 		const added = older.filter(({ current }) => current === service.contract);
 		if (added.length === 0) return service;
 		return { ...service, olderVersions: [...(service.olderVersions ?? []), ...added] };
@@ -112,6 +112,33 @@ export function app(
 		);
 	}
 	return { '~flotilla': 'app', name, ...withResources(users, doubles), external, externalApis };
+}
+
+/** Sets `sharedBy` for the services that use each other's tables, directly or through others. */
+function withSharedDatabases(services: readonly Service[]): readonly Service[] {
+	const onPostgres = services.filter(({ database }) => database?.dialect === 'postgres');
+	// Two services never share by default, so `public` leads to one without a schema only if there is no second.
+	const [unnamed, second] = onPostgres.filter(({ database }) => database?.schema === undefined);
+	const uses = ({ database }: Service, other: Service): boolean => {
+		if (other === unnamed && second === undefined) return database?.schema === 'public';
+		const schema = other.database?.schema;
+		return (
+			schema !== undefined && [database?.schema, ...(database?.searchPath ?? [])].includes(schema)
+		);
+	};
+	return services.map((service) => {
+		const { database } = service;
+		if (database?.dialect !== 'postgres') return service;
+		const group = new Set([service]);
+		for (const one of group)
+			for (const other of onPostgres) if (uses(one, other) || uses(other, one)) group.add(other);
+		const names = onPostgres.filter((one) => group.has(one)).map(({ contract }) => contract.name);
+		const sharedBy = names.length > 1 ? names : undefined;
+		// The service may come from another app.
+		return sharedBy === database.sharedBy
+			? service
+			: { ...service, database: { ...database, sharedBy } };
+	});
 }
 
 function firstTwice(names: readonly string[]): string | undefined {

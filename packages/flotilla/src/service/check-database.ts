@@ -4,7 +4,7 @@ import { nearest } from '../errors/nearest.ts';
 import type { OptionNames } from '../errors/unknown-options.ts';
 import type { DatabaseDeclaration } from '../host/database.ts';
 
-const OPTIONS: OptionNames<DatabaseDeclaration> = {
+const OPTIONS: OptionNames<Omit<DatabaseDeclaration, 'sharedBy'>> = {
 	dialect: true,
 	schema: true,
 	searchPath: true,

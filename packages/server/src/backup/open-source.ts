@@ -1,9 +1,9 @@
 import type { App, Service } from 'flotilla';
-import { type Databases, nodeHost } from 'flotilla/engine';
-import { findAppData, type StoredData } from 'flotilla/internal/run';
+import { type Database, type Databases, nodeHost } from 'flotilla/engine';
+import { findAppData, hasEmbeddedFile, pgliteOf, type StoredData } from 'flotilla/internal/run';
 import { type CopyOptions, fail } from './options.ts';
 import { PostgresReader } from './postgres/postgres-reader.ts';
-import { holdTransaction } from './postgres/session.ts';
+import { holdTransaction, runnerOf, searchPathSwitch } from './postgres/session.ts';
 import { SourceSessions } from './postgres/source-sessions.ts';
 import { checkShardSources, furtherServers, type ShardSource } from './shards.ts';
 import { beginAtOneMoment } from './sqlite/one-moment.ts';
@@ -35,19 +35,20 @@ export async function openSource(
 		return { stored, ...(await openOnServer(services, databases, { opened, shards, signal })) };
 	const readers = new Map<string, TableReader>();
 	const files: SqliteTables[] = [];
+	const onPglite = services.filter(({ database }) => database?.dialect === 'postgres');
+	const ofPglite = await openPglite(app, onPglite, { stored, dataDir, opened });
 	for (const service of services) {
 		const { name } = service.contract;
-		const data =
-			stored.find(
-				(one) => one.files.includes(`${name}.sqlite`) || one.files.includes(`${name}.pglite`),
-			) ?? noDatabase(name, dataDir);
-		if (data.kind === 'pglite')
-			readers.set(name, await openPglite(service, data.directory.path, opened));
-		else {
-			const file = opened.use(new SqliteTables(data.directory.path, service, 'read'));
-			files.push(file);
-			readers.set(name, file);
+		const reader = ofPglite.get(name);
+		if (reader !== undefined) {
+			readers.set(name, reader);
+			continue;
 		}
+		const data =
+			stored.find((one) => one.files.includes(`${name}.sqlite`)) ?? noDatabase(name, dataDir);
+		const file = opened.use(new SqliteTables(data.directory.path, service, 'read'));
+		files.push(file);
+		readers.set(name, file);
 	}
 	await beginAtOneMoment(
 		files.map(({ connection }) => connection),
@@ -56,24 +57,51 @@ export async function openSource(
 	return { readers, stored, lockedMs: 0 };
 }
 
+/** The services in one PGlite share a transaction, because it has only one session. */
 async function openPglite(
-	service: Service,
-	directory: string,
-	opened: AsyncDisposableStack,
-): Promise<TableReader> {
-	const {
-		contract: { name },
-		database: declaration,
-	} = service;
-	const database = opened.adopt(
-		await nodeHost().databases.open(name, { directory, declaration }),
-		(one) => one.close(),
-	);
-	if ((await database.prepared()).length > 0)
-		fail(`'${name}' has a transaction in doubt. Run the app until it has ended.`);
-	const reader = new PostgresReader(await holdTransaction(database, opened), service);
-	await reader.applySettings();
-	return reader;
+	app: App,
+	services: readonly Service[],
+	{
+		stored,
+		dataDir,
+		opened,
+	}: Pick<Source, 'stored'> & { readonly dataDir: string; readonly opened: AsyncDisposableStack },
+): Promise<ReadonlyMap<string, TableReader>> {
+	const together = services.map(({ contract }) => contract.name);
+	const members: { service: Service; database: Database; searchPath: string }[] = [];
+	for (const service of services) {
+		const { name } = service.contract;
+		const { data, ...place } = pgliteOf(app, name, stored);
+		// Opening a missing database would create it.
+		if (data?.service !== name || !hasEmbeddedFile(data)) noDatabase(name, dataDir);
+		const database = opened.adopt(
+			await nodeHost().databases.open(name, { ...place, directory: data.directory.path, together }),
+			(one) => one.close(),
+		);
+		if ((await database.prepared()).length > 0)
+			fail(`'${name}' has a transaction in doubt. Run the app until it has ended.`);
+		const [row] = await database.exclusive((session) =>
+			runnerOf(session)("select current_setting('search_path') as path"),
+		);
+		members.push({ service, database, searchPath: String(row?.path) });
+	}
+	const readers = new Map<string, TableReader>();
+	for (const group of Map.groupBy(
+		members,
+		({ database }) => database.hostedBy ?? database.name,
+	).values()) {
+		const run = await holdTransaction(group[0]?.database as Database, opened);
+		const enter = searchPathSwitch(run);
+		for (const member of group) {
+			const reader = new PostgresReader(
+				(statement) => enter(member).then(() => run(statement)),
+				member.service,
+			);
+			await reader.applySettings();
+			readers.set(member.database.name, reader);
+		}
+	}
+	return readers;
 }
 
 async function openOnServer(

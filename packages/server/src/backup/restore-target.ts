@@ -74,9 +74,10 @@ export class RestoreTarget {
 			const isMigrated =
 				applied.length > 0 &&
 				head.migrations.every(({ owner, name }) => owner === 'flotilla' || applied.includes(name));
-			// A PGlite has one service, and two that have started at the same time have the same ids.
+			// Two of PGlite that have started at the same time have the same ids.
+			const { name, isSingleSession, hostedBy = name } = this.#database;
 			const targets = (await reader.tables()).map((table) =>
-				this.#database.isSingleSession ? { ...table, id: undefined } : table,
+				isSingleSession ? { ...table, id: `${hostedBy}/${table.id}` } : table,
 			);
 			return { service: this.service, head, targets, isMigrated };
 		});

@@ -39,6 +39,7 @@ export class SharedConnections {
 	readonly #connectionsMax: number;
 	readonly #clock: Pick<Clock, 'setTimer'>;
 	readonly #shares: FairShares;
+	readonly #isHardLimit: boolean;
 	/** For each pool, the value of `#releases` when it last got an idle connection. */
 	readonly #pools = new Map<ConnectionPool, number>();
 	#releases = 0;
@@ -50,7 +51,13 @@ export class SharedConnections {
 	#crowded: { readonly size: number; readonly timer: Timer } | undefined;
 	#changed: PromiseWithResolvers<void> | undefined;
 
-	constructor(connectionsMax: number, clock: Pick<Clock, 'setTimer'>) {
+	/** @param options.isHardLimit Whether exclusive transactions keep the limit too. They must not wait for each other then. */
+	constructor(
+		connectionsMax: number,
+		clock: Pick<Clock, 'setTimer'>,
+		{ isHardLimit = false }: { readonly isHardLimit?: boolean } = {},
+	) {
+		this.#isHardLimit = isHardLimit;
 		this.#connectionsMax = connectionsMax;
 		this.#clock = clock;
 		this.#shares = new FairShares(connectionsMax);
@@ -65,9 +72,10 @@ export class SharedConnections {
 		});
 		this.#pools.set(pool, 0);
 		const parts = { database, pool, shares: this.#shares, queuedMax: size.queuedMax };
+		const exclusive = this.#isHardLimit && new SharedLane(parts, this.#shares.lane('ordinary', 1));
 		return {
 			lane: (kind) => new SharedLane(parts, this.#shares.lane(kind, size.connectionsMax)),
-			hold: (work) => this.#hold(pool, work),
+			hold: (work) => (exclusive ? exclusive.use(work) : this.#hold(pool, work)),
 			close: async () => {
 				await pool.close();
 				this.#pools.delete(pool);

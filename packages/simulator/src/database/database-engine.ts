@@ -14,6 +14,8 @@ import type { TableUses } from './table-uses.ts';
  * present one back, and repeats the statements of the other. The machine has connections, waits and faults.
  */
 export interface DatabaseEngine {
+	/** Returns the same data as another of its services sees it. Only PostgreSQL can have several. */
+	of?(service: string): ServiceEngine;
 	/** Makes a transaction. Nothing runs before its `enter`. */
 	begin(access: Access, isolation: Isolation, options?: ExclusiveOptions): EngineTransaction;
 	/** Returns a function that runs and commits one statement of an `AutocommitSession`. Only PostgreSQL has it. */
@@ -38,6 +40,9 @@ export interface DatabaseEngine {
 	/** Frees the memory. */
 	close(): void;
 }
+
+/** The methods whose effect depends on the service. */
+export type ServiceEngine = Pick<DatabaseEngine, 'begin' | 'openSession' | 'rows' | 'administer'>;
 
 /** The name, the clock and the randomness of a database. */
 export interface EngineSurroundings {

@@ -23,6 +23,7 @@ import {
 	type EngineTransaction,
 	type Executed,
 	lockedOut,
+	type ServiceEngine,
 } from './database-engine.ts';
 import {
 	DATABASE_PORT,
@@ -39,6 +40,8 @@ export interface DatabaseMachineOptions {
 	readonly network: SimulatedNetwork;
 	/** The service that owns the database. */
 	readonly service: string;
+	/** All services in it, if they share tables. */
+	readonly services?: readonly string[] | undefined;
 	/** The name of its shard. Default: that of the service. */
 	readonly shardName?: string;
 	readonly openEngine: (surroundings: EngineSurroundings) => DatabaseEngine;
@@ -77,16 +80,25 @@ const unknownSalt = hashOf('unknown commit');
 /** The part of a request that runs within its transaction. It gets an argument, so that a statement needs no closure. */
 type Perform<Argument> = (session: Session, open: EngineTransaction, argument: Argument) => void;
 
+interface Prepared {
+	readonly service: string;
+	readonly id: string;
+	readonly atMs: number;
+}
+
 /**
- * The machine with the database of one service. Transactions run concurrently and are serializable
+ * The machine with the database of one service, or of those that share tables. Transactions run concurrently and are serializable
  * in the order of their commits: the engine repeats the statements of a transaction that others have
  * overlapped, and the machine rejects it if a result has changed. Lost connections, slow statements
  * and restarts are faults.
  */
 export class DatabaseMachine {
 	readonly name: string;
+	/** The owner is first. */
+	readonly services: readonly string[];
 	readonly #options: DatabaseMachineOptions;
 	readonly #engine: DatabaseEngine;
+	readonly #engines = new Map<string, ServiceEngine>();
 	readonly #scope: FaultScope;
 	readonly #atCommit: FaultScope;
 	readonly #sessions = new Set<Session>();
@@ -95,8 +107,8 @@ export class DatabaseMachine {
 	readonly #queue: Session[] = [];
 	readonly #turns = new Turns<Session>();
 	readonly #sessionTurns = new Turns<Session>();
-	/** Since when each prepared transaction waits for `decide`, also after a crash. */
-	readonly #prepared = new Map<string, number>();
+	/** The transactions that wait for `decide`, also after a crash, by their ids in the engine. */
+	readonly #prepared = new Map<string, Prepared>();
 	/** Responds to the transactions that wait for a lock held by a prepared one. */
 	readonly #locked = new Set<() => void>();
 	#process: MachineProcess | undefined;
@@ -109,7 +121,8 @@ export class DatabaseMachine {
 	#committing: readonly SqlStatement[] = [];
 
 	constructor(options: DatabaseMachineOptions) {
-		const { kernel, service, shardName = service } = options;
+		const { kernel, service, services = [service], shardName = service } = options;
+		this.services = services;
 		this.name = databaseMachineName(shardName);
 		this.#options = options;
 		this.#scope = faultScope(this.name);
@@ -119,6 +132,7 @@ export class DatabaseMachine {
 			random: kernel.chance.stream(`database of ${shardName}`),
 			wallMs: () => this.#process?.wallMs() ?? 0,
 		});
+		for (const one of services) this.#engines.set(one, this.#engine.of?.(one) ?? this.#engine);
 		this.#start();
 	}
 
@@ -128,8 +142,12 @@ export class DatabaseMachine {
 	}
 
 	/** Reads the last committed state, regardless of open transactions. */
-	rows(statement: SqlStatement): readonly SqlRow[] {
-		return this.#engine.rows(statement);
+	rows(statement: SqlStatement, service: string = this.#options.service): readonly SqlRow[] {
+		return this.#engineOf(service).rows(statement);
+	}
+
+	addressOf(service: string): { readonly host: string; readonly port: number } {
+		return { host: this.name, port: DATABASE_PORT + this.services.indexOf(service) };
 	}
 
 	/** See `DatabaseEngine.usesOf`. */
@@ -182,7 +200,7 @@ export class DatabaseMachine {
 			goBack();
 			goBack = undefined;
 			this.#prepared.clear();
-			for (const [id, atMs] of prepared) this.#prepared.set(id, atMs);
+			for (const [id, one] of prepared) this.#prepared.set(id, one);
 			this.#rewinds++;
 			this.restart();
 		};
@@ -195,18 +213,27 @@ export class DatabaseMachine {
 		return () => {
 			restore();
 			this.#prepared.clear();
-			for (const [id, atMs] of prepared) this.#prepared.set(id, atMs);
+			for (const [id, one] of prepared) this.#prepared.set(id, one);
 		};
 	}
 
 	/** See `DatabaseEngine.administer`. */
-	administer(statement: SqlStatement): readonly SqlRow[] {
-		return this.#engine.administer?.(statement) ?? this.#unsupported();
+	administer(statement: SqlStatement, service: string): readonly SqlRow[] {
+		return this.#engineOf(service).administer?.(statement) ?? this.#unsupported();
 	}
 
 	/** Frees the memory. */
 	close(): void {
 		this.#engine.close();
+	}
+
+	#engineOf(service: string): ServiceEngine {
+		return this.#engines.get(service) as ServiceEngine;
+	}
+
+	/** Two services may prepare under one id. */
+	#engineIdOf({ service }: Session, id: string): string {
+		return service === this.#options.service ? id : `${service} ${id}`;
 	}
 
 	#unsupported(): never {
@@ -223,11 +250,14 @@ export class DatabaseMachine {
 		const process = new MachineProcess(kernel, this.name, ++this.#incarnations, clock);
 		this.#process = process;
 		network.machineUp(this.name);
-		network.listenChannel(process, DATABASE_PORT, (channel) => this.#accept(channel));
+		for (const service of this.services)
+			network.listenChannel(process, this.addressOf(service).port, (channel) =>
+				this.#accept(channel, service),
+			);
 	}
 
-	#accept(channel: Channel): void {
-		const session = new Session(channel, {
+	#accept(channel: Channel, service: string): void {
+		const session = new Session(channel, service, {
 			handle: (request) => this.#handle(session, request),
 			closed: () => this.#closed(session),
 		});
@@ -267,7 +297,7 @@ export class DatabaseMachine {
 			case 'lock':
 				session.begin(
 					'exclusive',
-					this.#engine.begin('exclusive', 'read-committed', request.options),
+					this.#engineOf(session.service).begin('exclusive', 'read-committed', request.options),
 				);
 				this.#continue(session, this.#acknowledge, undefined);
 				break;
@@ -285,10 +315,10 @@ export class DatabaseMachine {
 				this.#continue(session, this.#commit, request.preparedAs);
 				break;
 			case 'decide':
-				this.#decideWhenFree(session, request.id, request.outcome);
+				this.#decideWhenFree(session, this.#engineIdOf(session, request.id), request.outcome);
 				break;
 			case 'list prepared':
-				session.result({ type: 'prepared', transactions: this.#listPrepared() });
+				session.result({ type: 'prepared', transactions: this.#listPrepared(session) });
 				break;
 			case 'end':
 				this.#end(session);
@@ -299,7 +329,7 @@ export class DatabaseMachine {
 				break;
 			case 'notify':
 				for (const other of this.#sessions) {
-					if (other === session || !other.listens) continue;
+					if (other === session || !other.listens || other.service !== session.service) continue;
 					other.result({ type: 'notified', messages: request.messages });
 				}
 		}
@@ -308,7 +338,11 @@ export class DatabaseMachine {
 	#begin(session: Session, start: TransactionStart): void {
 		const { isolation = 'serializable', statementTimeoutMs } = start;
 		const access = accessOf(start);
-		session.begin(access, this.#engine.begin(access, isolation), statementTimeoutMs);
+		session.begin(
+			access,
+			this.#engineOf(session.service).begin(access, isolation),
+			statementTimeoutMs,
+		);
 		if (isolation === 'read-committed') session.uncontestedAtMs = this.#options.kernel.nowMs;
 	}
 
@@ -349,7 +383,7 @@ export class DatabaseMachine {
 
 	/** Sessions exclude each other, in the place of the advisory lock that each would take. */
 	#openSession(session: Session): void {
-		session.autocommit = this.#engine.openSession?.();
+		session.autocommit = this.#engineOf(session.service).openSession?.();
 		this.#sessionTurns.request(session, () => session.result(done));
 	}
 
@@ -442,9 +476,11 @@ export class DatabaseMachine {
 		});
 	}
 
-	#listPrepared(): readonly PreparedTransaction[] {
+	#listPrepared({ service }: Session): readonly PreparedTransaction[] {
 		const { nowMs } = this.#options.kernel;
-		return [...this.#prepared].map(([id, atMs]) => ({ id, ageMs: nowMs - atMs }));
+		return [...this.#prepared.values()]
+			.filter((one) => one.service === service)
+			.map(({ id, atMs }) => ({ id, ageMs: nowMs - atMs }));
 	}
 
 	readonly #run: Perform<SqlStatement> = (session, open, statement) => {
@@ -559,8 +595,15 @@ export class DatabaseMachine {
 	): DatabaseReply {
 		try {
 			this.#committing = session.executed;
-			open.commit(preparedAs);
-			if (preparedAs !== undefined) this.#prepared.set(preparedAs, this.#options.kernel.nowMs);
+			open.commit(preparedAs && this.#engineIdOf(session, preparedAs));
+			if (preparedAs !== undefined) {
+				const prepared = {
+					service: session.service,
+					id: preparedAs,
+					atMs: this.#options.kernel.nowMs,
+				};
+				this.#prepared.set(this.#engineIdOf(session, preparedAs), prepared);
+			}
 			return done;
 		} catch (error) {
 			return error === lockedOut ? lockedOutReply : rejected(error);

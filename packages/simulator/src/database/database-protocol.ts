@@ -6,7 +6,7 @@ import type {
 	TransactionStart,
 } from 'flotilla/engine';
 
-/** The port of a database machine. */
+/** The first port of a database machine. It has one for each of its services. */
 export const DATABASE_PORT = 5432;
 
 /** The size of a request or reply on the wire, without its text. */

@@ -16,7 +16,7 @@ async function openEmpty(context: TestContext, seed = 1) {
 	const release = (): void => loans.dispose();
 	let nowMs = START_MS;
 	const engine = new PostgresEngine(
-		{ server: loan.server, declaration: { dialect: 'postgres' } },
+		{ server: loan.server, declarations: new Map([['shop', { dialect: 'postgres' }]]) },
 		{
 			service: 'shop',
 			random: new Chance(seed).stream('database'),

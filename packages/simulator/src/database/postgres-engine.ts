@@ -16,6 +16,7 @@ import {
 	type EngineTransaction,
 	type Executed,
 	lockedOut,
+	type ServiceEngine,
 } from './database-engine.ts';
 import { onlyReads } from './logged-connection.ts';
 import { askingFunction, PostgresCatalogue } from './postgres-catalogue.ts';
@@ -31,10 +32,11 @@ const hasAdvisoryLock = sql`select 1 from pg_locks where locktype = 'advisory' a
 /** The first migrations run at the last full hour, when the run began, so that their template also fits a delayed start. */
 const HOUR_MS = 3_600_000;
 
-/** A server for one service. */
+/** A server for one service, or for those that share tables. */
 export interface PostgresServer {
 	readonly server: DeterministicPostgres;
-	readonly declaration: DatabaseDeclaration;
+	/** By service. The server is named after the first. */
+	readonly declarations: ReadonlyMap<string, DatabaseDeclaration>;
 	/** Whether an earlier engine has filled it. Otherwise it must be empty. */
 	readonly isRestored?: boolean;
 }
@@ -45,7 +47,7 @@ export interface PostgresServer {
  */
 export class PostgresEngine implements DatabaseEngine {
 	readonly #server: DeterministicPostgres;
-	readonly #declaration: DatabaseDeclaration;
+	readonly #declarations: PostgresServer['declarations'];
 	readonly #surroundings: EngineSurroundings;
 	readonly #sequences: Sequences;
 	readonly #sideEffects: SideEffects;
@@ -60,23 +62,38 @@ export class PostgresEngine implements DatabaseEngine {
 
 	/** The server stays open after `close`. */
 	constructor(
-		{ server, declaration, isRestored = false }: PostgresServer,
+		{ server, declarations, isRestored = false }: PostgresServer,
 		surroundings: EngineSurroundings,
 	) {
 		this.#isEmpty = !isRestored;
 		this.#server = server;
-		this.#declaration = declaration;
+		this.#declarations = declarations;
 		this.#surroundings = surroundings;
 		this.#sequences = new Sequences(server);
 		this.#sideEffects = new SideEffects(server);
 		this.#catalogue = new PostgresCatalogue(server);
-		this.#startAlone(0);
+		server.nowMs = surroundings.wallMs();
+		server.useRandom(randomOf(0));
 		if (isRestored) this.#sideEffects.readCatalog();
 		else this.#setUp();
 	}
 
+	of(service: string): ServiceEngine {
+		return {
+			begin: (access, isolation) => this.#begin(service, access, isolation),
+			openSession: () => this.openSession(service),
+			rows: (statement) => this.rows(statement, service),
+			administer: (statement) => this.administer(statement, service),
+		};
+	}
+
 	begin(access: Access, isolation: Isolation): EngineTransaction {
+		return this.#begin(this.#surroundings.service, access, isolation);
+	}
+
+	#begin(service: string, access: Access, isolation: Isolation): EngineTransaction {
 		const transaction: Transaction = {
+			service,
 			access,
 			isolation,
 			beganAtMs: this.#surroundings.wallMs(),
@@ -114,10 +131,10 @@ export class PostgresEngine implements DatabaseEngine {
 		};
 	}
 
-	openSession(): (text: string) => SqlResult {
+	openSession(service: string = this.#surroundings.service): (text: string) => SqlResult {
 		let path: unknown;
 		return (text) => {
-			this.#startAlone(this.#drawSeed());
+			this.#startAlone(this.#drawSeed(), service);
 			this.#isEmpty = false;
 			this.#catalogue.forget();
 			const server = this.#server;
@@ -141,9 +158,9 @@ export class PostgresEngine implements DatabaseEngine {
 		if (outcome === 'commit') this.#committed();
 	}
 
-	rows(statement: SqlStatement): readonly SqlRow[] {
+	rows(statement: SqlStatement, service: string = this.#surroundings.service): readonly SqlRow[] {
 		return runOutside(() => {
-			this.#startAlone(0);
+			this.#startAlone(0, service);
 			this.#server.script('begin read only');
 			try {
 				return this.#server.execute(statement).result.rows;
@@ -180,8 +197,11 @@ export class PostgresEngine implements DatabaseEngine {
 		};
 	}
 
-	administer(statement: SqlStatement): readonly SqlRow[] {
-		this.#startAlone(0);
+	administer(
+		statement: SqlStatement,
+		service: string = this.#surroundings.service,
+	): readonly SqlRow[] {
+		this.#startAlone(0, service);
 		return this.#sequences.unwatched(() => this.#server.execute(statement).result.rows);
 	}
 
@@ -189,7 +209,7 @@ export class PostgresEngine implements DatabaseEngine {
 
 	#setUp(): void {
 		this.#server.script(`${sequenceFunctions}; ${askingFunction}`);
-		this.#server.serve(this.#surroundings.service, this.#declaration);
+		this.#server.serve(this.#declarations);
 	}
 
 	#drawSeed(): number {
@@ -197,16 +217,17 @@ export class PostgresEngine implements DatabaseEngine {
 	}
 
 	/** Frees the session for other work, which runs now and has the randomness of a seed. */
-	#startAlone(seed: number): void {
+	#startAlone(seed: number, service = this.#surroundings.service): void {
 		this.#leave();
 		this.#server.nowMs = this.#surroundings.wallMs();
+		this.#server.enter(service);
 		this.#server.useRandom(randomOf(seed));
 	}
 
 	/** Repeats all statements, because any may have written, changed a setting or moved a cursor. */
 	#enter(transaction: Transaction): boolean {
 		if (this.#resident === transaction) return true;
-		this.#startAlone(transaction.seed);
+		this.#startAlone(transaction.seed, transaction.service);
 		this.#resident = transaction;
 		if (transaction.access === 'exclusive' && this.#isEmpty) this.#beginTemplate(transaction);
 		this.#server.nowMs = transaction.beganAtMs;
@@ -219,10 +240,12 @@ export class PostgresEngine implements DatabaseEngine {
 		}
 	}
 
-	#beginTemplate({ beganAtMs }: Transaction): void {
+	#beginTemplate({ beganAtMs, service }: Transaction): void {
 		const nowMs = beganAtMs - (beganAtMs % HOUR_MS);
 		this.#isInTemplate = this.#server.beginTemplate(nowMs, randomOf(0));
-		if (this.#isInTemplate) this.#setUp();
+		if (!this.#isInTemplate) return;
+		this.#setUp();
+		this.#server.enter(service);
 	}
 
 	/** The first write after the scripts records them with the time, so a template ends before it. */
@@ -339,6 +362,7 @@ export class PostgresEngine implements DatabaseEngine {
 }
 
 interface Transaction {
+	readonly service: string;
 	readonly access: Access;
 	readonly isolation: Isolation;
 	readonly beganAtMs: number;

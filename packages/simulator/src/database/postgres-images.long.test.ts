@@ -36,7 +36,7 @@ async function open(context: TestContext) {
 	const loan = await borrowPostgres('shop', ['uuid-ossp']);
 	context.after(() => loan[Symbol.dispose]());
 	const engine = new PostgresEngine(
-		{ server: loan.server, declaration: { dialect: 'postgres' } },
+		{ server: loan.server, declarations: new Map([['shop', { dialect: 'postgres' }]]) },
 		{ service: 'shop', random: new Chance(1).stream('database'), wallMs: () => Date.UTC(2030, 0) },
 	);
 	const begin = (access: Access = 'write') => {

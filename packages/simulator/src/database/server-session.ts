@@ -13,6 +13,8 @@ interface SessionHandlers {
 
 /** The connection of a client on the side of the machine. */
 export class Session {
+	/** The service of the client. */
+	readonly service: string;
 	readonly #channel: Channel;
 	readonly #handle: (request: Request) => void;
 	#open = true;
@@ -46,7 +48,8 @@ export class Session {
 	isWatched = false;
 	busy: Scheduled | undefined;
 
-	constructor(channel: Channel, { handle, closed }: SessionHandlers) {
+	constructor(channel: Channel, service: string, { handle, closed }: SessionHandlers) {
+		this.service = service;
 		this.#channel = channel;
 		this.#handle = handle;
 		channel.start({

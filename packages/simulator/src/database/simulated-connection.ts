@@ -45,10 +45,13 @@ export class SimulatedConnection implements ServerConnection {
 		database: string,
 		network: SimulatedNetwork,
 		process: SimulatedProcess,
-		host: string = databaseMachineName(database),
+		address: { readonly host: string; readonly port: number } = {
+			host: databaseMachineName(database),
+			port: DATABASE_PORT,
+		},
 	): Promise<SimulatedConnection> {
 		try {
-			const channel = await network.openChannel(process, { host, port: DATABASE_PORT });
+			const channel = await network.openChannel(process, address);
 			return new SimulatedConnection(database, channel);
 		} catch (error) {
 			throw unavailable(database, (error as Error).message.replace(/\.$/, ''));

@@ -18,7 +18,7 @@ import type { HistoryParts } from './history.ts';
 import { memoryProofOf } from './memory.ts';
 import type { Execution, State } from './reference-run.ts';
 import { RelatedCalls, type Subject, subjectOf } from './related-calls.ts';
-import { readsEarly, readsTwice } from './verdicts.ts';
+import { databaseOf, readsEarly, readsTwice } from './verdicts.ts';
 
 export interface SearchParts extends HistoryParts {
 	readonly oracles: Oracles;
@@ -318,10 +318,10 @@ function sharedTables(left: Execution, right: Execution): readonly string[] {
 
 /** Whether a rival has changed the database of a query that `readsTwice`. */
 function disturbs(rival: Execution, query: Execution): boolean {
-	const service = query.steps[0]?.run.service;
+	const [database] = query.steps.map(databaseOf);
 	return (
 		readsTwice(query) &&
-		rival.steps.some(({ run, changes }) => run.service === service && changes.length > 0)
+		rival.steps.some((step) => databaseOf(step) === database && step.changes.length > 0)
 	);
 }
 

@@ -57,10 +57,14 @@ export function checksFirst({ steps }: Execution): boolean {
 	return steps.some(({ transactions }, index) => index < lastEffect && transactions[0]?.isSnapshot);
 }
 
-/** Whether a query reads one database several times. Several services never promise a common moment. */
+export function databaseOf({ run }: Execution['steps'][number]): string {
+	return run.transactions[0]?.database ?? run.service;
+}
+
+/** Whether a query reads one database several times. Several databases never promise a common moment. */
 export function readsTwice({ runs, steps }: Execution): boolean {
-	const services = new Set(steps.map(({ run }) => run.service));
-	return runs[0]?.kind === 'query' && steps.length > 1 && services.size === 1;
+	const databases = new Set(steps.map(databaseOf));
+	return runs[0]?.kind === 'query' && steps.length > 1 && databases.size === 1;
 }
 
 /** The handler that a schedule has paused after its read. */

@@ -40,7 +40,7 @@ export class ProjectionRuns {
 		{ startMs, order }: { startMs: number; order: number },
 	): HandlerRun {
 		const { projection, address, id, input } = event;
-		const { service, machine, statements } = batch;
+		const { service, database, machine, statements } = batch;
 		const emitter = this.#emitters.get(id);
 		const run: HandlerRun = {
 			kind: 'subscriber',
@@ -60,6 +60,7 @@ export class ProjectionRuns {
 		};
 		run.transactions.push({
 			service,
+			database,
 			machine,
 			run,
 			isSnapshot: false,

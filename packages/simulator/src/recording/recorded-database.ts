@@ -31,7 +31,16 @@ function instrument(database: Database, recording: Recording, machine: string): 
 	const begin = (isSnapshot: boolean): RecordedTransaction => {
 		const { run, site } = recording.scope;
 		const service = database.name;
-		const recorded = { service, machine, isSnapshot, site, run, statements: [], actions: [] };
+		const recorded = {
+			service,
+			database: recording.databaseOf(service),
+			machine,
+			isSnapshot,
+			site,
+			run,
+			statements: [],
+			actions: [],
+		};
 		run?.transactions.push(recorded);
 		return recorded;
 	};

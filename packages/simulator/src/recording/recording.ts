@@ -75,6 +75,8 @@ export class Recording {
 	readonly prepared: Map<string, RecordedTransaction> = new Map();
 	readonly sources: Sources;
 	readonly traits: TableTraits = new TableTraits();
+	/** See `RecordedTransaction.database`. The hardware of the run replaces it. */
+	databaseOf: (service: string) => string = (service) => service;
 	readonly projections: ProjectionRuns = new ProjectionRuns();
 	readonly sideRuns: SideRuns = new SideRuns();
 	/** The calls of `world.skipTime`. */

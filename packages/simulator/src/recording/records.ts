@@ -141,6 +141,8 @@ export const CANCELS = 'cancels the saga';
 /** A transaction or a snapshot, with the last run of its function. */
 export interface RecordedTransaction {
 	readonly service: string;
+	/** Its service, or the first of those that share their tables with it. */
+	readonly database: string;
 	readonly machine: string;
 	readonly isSnapshot: boolean;
 	/** Where a handler has called `tx` or `read`. */
@@ -207,9 +209,9 @@ export function tablesIn({ statements }: RecordedTransaction): readonly string[]
 	return [...new Set(statements.flatMap(({ shape }) => (shape.isPlatform ? [] : shape.tables)))];
 }
 
-/** The table of a write, with its service: two services may use one name. */
+/** The table of a write, with its database: two services may use one name. */
 export function tableOf({ transaction, shape }: RecordedStatement): string {
-	return `${transaction.service} ${shape.target}`;
+	return `${transaction.database} ${shape.target}`;
 }
 
 /** The writes to each table, in the order of their commits. */

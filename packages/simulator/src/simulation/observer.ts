@@ -201,10 +201,11 @@ export class Observer {
 		if (!this.#warnings.has(name)) this.#warnings.set(name, { failure, run });
 	}
 
-	/** The transactions of the commit that a service is making now. */
+	/** The transactions of the commit that the database of a service is making now. */
 	committing(service: string): readonly RecordedTransaction[] {
+		const database = this.recording.databaseOf(service);
 		const own = this.recording.transactions.filter(
-			(one) => one.service === service && !one.isSnapshot,
+			(one) => one.database === database && !one.isSnapshot,
 		);
 		const known = own.filter(({ committedMs }) => committedMs === this.#parts.kernel.nowMs);
 		if (known.length > 0) return known;

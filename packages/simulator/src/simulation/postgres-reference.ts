@@ -1,5 +1,5 @@
 import { sql } from 'flotilla';
-import type { SqlRow } from 'flotilla/engine';
+import type { SqlRow, SqlStatement } from 'flotilla/engine';
 import type { DatabaseMachine } from '../database/database-machine.ts';
 import { runOutside } from '../kernel/kernel.ts';
 import type { Image, StoredTable } from '../oracles/reference-machine.ts';
@@ -19,15 +19,20 @@ interface LastRead {
 	readonly rows: ReadonlyMap<string, SqlRow>;
 }
 
-/** Object ids below 16384 belong to the server. A partitioned table has the rows of its partitions. */
-const TABLES = sql`
+/**
+ * Object ids below 16384 belong to the server. A partitioned table has the rows of its partitions. Each service has the
+ * schema with its platform tables, and the owner has all others.
+ */
+const tablesOf = (isOwner: boolean) => sql`
 	select case when pg_table_is_visible(t.oid) then relname::text else nspname || '.' || relname end as name,
 		format(case relkind when 'r' then 'only %I.%I' else '%I.%I' end, nspname, relname) as source,
 		to_json(array(
 			select attname from pg_index join pg_attribute on attrelid = indrelid and attnum = any (indkey)
 			where indrelid = t.oid and indisprimary order by attnum)) as "keyColumns"
 	from pg_class t join pg_namespace n on n.oid = relnamespace
-	where t.oid >= 16384 and relkind in ('r', 'p') and not relispartition and relpersistence <> 't'
+	where t.oid >= 16384 and relkind in ('r', 'p') and not relispartition and relpersistence <> 't' and coalesce(
+		(select pg_table_is_visible(m.oid) from pg_class m where m.relname = 'flotilla_migrations' and m.relnamespace = t.relnamespace),
+		${isOwner})
 	order by 1`;
 
 const SEQUENCES = sql`
@@ -39,26 +44,30 @@ const HAS_LEASES = sql`select 1 where to_regclass('flotilla_leases') is not null
 /** Claims of locks go too. Other rows of that table describe the holders of locks, and lose their meaning with them. */
 const EXPIRE_LEASES = sql`delete from flotilla_leases`;
 
-/** A database on PGlite in a reference run. Its image is the state of the whole server. */
+/** A database on PGlite in a reference run. The image of the server's owner has the state of the whole server. */
 export class PostgresReference implements ReferenceDatabase {
 	readonly changesWithoutCommit = true;
 	readonly #server: DatabaseMachine;
+	readonly #service: string;
+	readonly #isOwner: boolean;
 	/** By table. It is part of an image, because the numbers of rows without a key follow from it. */
 	#lastReads = new Map<string, LastRead>();
 
-	constructor(server: DatabaseMachine) {
+	constructor(server: DatabaseMachine, service: string) {
 		this.#server = server;
+		this.#service = service;
+		this.#isOwner = server.services[0] === service;
 	}
 
 	tables(): readonly StoredTable[] {
-		return this.#server.administer(TABLES).map(({ name, source, keyColumns }) => {
+		return this.#administer(tablesOf(this.#isOwner)).map(({ name, source, keyColumns }) => {
 			const table = { name, source, keyColumns } as Listed;
 			return { name: table.name, read: () => this.#read(table) };
 		});
 	}
 
 	rows(text: string): readonly SqlRow[] {
-		return runOutside(() => this.#server.administer({ strings: [text], values: [] }));
+		return runOutside(() => this.#administer({ strings: [text], values: [] }));
 	}
 
 	onCommit(listener: () => void): void {
@@ -66,10 +75,10 @@ export class PostgresReference implements ReferenceDatabase {
 	}
 
 	save(): Image {
-		const restore = this.#server.save();
+		const restore = this.#isOwner ? this.#server.save() : undefined;
 		const lastReads = new Map(this.#lastReads);
 		return () => {
-			restore();
+			restore?.();
 			this.#lastReads = new Map(lastReads);
 		};
 	}
@@ -79,19 +88,24 @@ export class PostgresReference implements ReferenceDatabase {
 		// A commit of the dead process may still be on its way.
 		server.crash();
 		server.restart();
-		if (server.administer(HAS_LEASES).length > 0) server.administer(EXPIRE_LEASES);
+		if (this.#administer(HAS_LEASES).length > 0) this.#administer(EXPIRE_LEASES);
 	}
 
 	/** A sequence stays as it is if the gap would use up more than half of its remaining numbers. */
 	skipIds(nextGap: () => number): boolean {
-		const gaps = this.#server.administer(SEQUENCES).map(({ id }) => [id, nextGap()]);
+		if (!this.#isOwner) return false;
+		const gaps = this.#administer(SEQUENCES).map(({ id }) => [id, nextGap()]);
 		if (gaps.length === 0) return false;
-		this.#server.administer(sql`
+		this.#administer(sql`
 			select setval(seqrelid, (last_value + gap)::bigint, is_called)
 			from json_each_text(${JSON.stringify(Object.fromEntries(gaps))}) join pg_sequence on seqrelid = key::oid,
 				pg_get_sequence_data(seqrelid), lateral (select value::numeric * seqincrement as gap) as gaps
 			where last_value + 2 * gap between seqmin and seqmax`);
 		return true;
+	}
+
+	#administer(statement: SqlStatement): readonly SqlRow[] {
+		return this.#server.administer(statement, this.#service);
 	}
 
 	/** JSON has a form for every type, also for those that the platform's client rejects. */

@@ -6,11 +6,11 @@ import { shardName } from '../machine/shard-names.ts';
 import type { SimulateOptions } from './options.ts';
 import { shardLayoutOf } from './shard-layout.ts';
 
-/** The server of each service that runs on PostgreSQL, by the name of its shard. */
+/** The server of each service that runs on PostgreSQL, by the name of its shard. Services that share tables have the same. */
 export type PostgresServers = ReadonlyMap<string, PostgresServer>;
 
 /**
- * Borrows a PGlite for each service that runs on PostgreSQL, until the end of a run. Loads nothing if there is none.
+ * Borrows a PGlite for each database that runs on PostgreSQL, until the end of a run. Loads nothing if there is none.
  *
  * @param versions The app, and its new version if the run has one.
  * @throws {TypeError} `@flotilla/pglite` is missing, or the run cannot have such a service.
@@ -28,6 +28,8 @@ export async function borrowServers(
 		);
 	}
 	const servers = new Map<string, PostgresServer>();
+	const layout = shardLayoutOf(versions, options);
+	const names = versions[0].services.map(({ contract }) => contract.name);
 	for (const { contract } of versions[0].services) {
 		const { name } = contract;
 		const declarations = declarationsOf(name, versions);
@@ -42,13 +44,26 @@ export async function borrowServers(
 		const { borrowPostgres } = await importPglite(
 			isChosen ? "The engine is 'postgres'" : `'${name}' declares the dialect 'postgres'`,
 		);
-		const extensions = declarations.flatMap(({ extensions = [] }) => extensions);
-		const searchPath = declarations.flatMap(({ searchPath = [] }) => searchPath);
-		const declaration: DatabaseDeclaration =
-			schema === undefined ? {} : { dialect: 'postgres', schema, searchPath };
-		for (const shard of shardLayoutOf(versions, options).shardsOf(name)) {
+		const sharedBy = declarations.flatMap(({ sharedBy = [] }) => sharedBy);
+		for (const shard of layout.shardsOf(name)) {
+			if (servers.has(shardName(name, shard))) continue;
+			const others = names.filter(
+				(one) =>
+					one !== name &&
+					sharedBy.includes(one) &&
+					layout.shardsOf(one).includes(shard) &&
+					!servers.has(shardName(one, shard)),
+			);
+			const members = [name, ...others];
+			const extensions = members
+				.flatMap((one) => declarationsOf(one, versions))
+				.flatMap(({ extensions = [] }) => extensions);
 			const { server } = loans.use(await borrowPostgres(name, extensions));
-			servers.set(shardName(name, shard), { server, declaration });
+			const shared = {
+				server,
+				declarations: new Map(members.map((one) => [one, commonDeclaration(one, versions)])),
+			};
+			for (const one of members) servers.set(shardName(one, shard), shared);
 		}
 	}
 	return servers;
@@ -72,6 +87,13 @@ function declarationsOf(name: string, versions: readonly App[]): readonly Databa
 		.flatMap(({ services }) => services)
 		.filter(({ contract, migrations }) => contract.name === name && migrations !== undefined)
 		.map(({ database = {} }) => database);
+}
+
+function commonDeclaration(name: string, versions: readonly App[]): DatabaseDeclaration {
+	const declarations = declarationsOf(name, versions);
+	const schema = commonSchema(name, declarations);
+	const searchPath = declarations.flatMap(({ searchPath = [] }) => searchPath);
+	return schema === undefined ? {} : { dialect: 'postgres', schema, searchPath };
 }
 
 function arePortable(declarations: readonly DatabaseDeclaration[]): boolean {

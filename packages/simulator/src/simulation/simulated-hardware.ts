@@ -14,7 +14,7 @@ import { defaultLimits } from 'flotilla/internal';
 import { cryptographyOf } from '../cryptography/simulated-cryptography.ts';
 import { Copies } from '../database/copies.ts';
 import { DatabaseMachine } from '../database/database-machine.ts';
-import { databaseMachineName } from '../database/database-protocol.ts';
+import { DATABASE_PORT, databaseMachineName } from '../database/database-protocol.ts';
 import { EmbeddedStorage, type OwnEngine } from '../database/embedded-storage.ts';
 import { PostgresEngine } from '../database/postgres-engine.ts';
 import { SimulatedConnection } from '../database/simulated-connection.ts';
@@ -82,6 +82,7 @@ export class SimulatedHardware {
 	constructor(options: SimulatedHardwareOptions) {
 		this.#options = options;
 		this.#objects = new MemoryObjects(options.hasInstantServers);
+		options.recording.databaseOf = (service) => this.serverOf(service)?.services[0] ?? service;
 		options.recording.traits.askDatabase = ({ service, machine }, statement) =>
 			this.#servers.has(service)
 				? this.#servers.get(service)?.usesOf(statement)
@@ -150,8 +151,11 @@ export class SimulatedHardware {
 		const { kernel, network } = this.#options;
 		const dialect = this.dialectOf(name);
 		const connect = async (): Promise<SimulatedConnection> => {
-			const host = databaseMachineName(shardName(name, shard));
-			const connection = await SimulatedConnection.open(name, network, process, host);
+			const address = this.serverOf(name, shard)?.addressOf(name) ?? {
+				host: databaseMachineName(shardName(name, shard)),
+				port: DATABASE_PORT,
+			};
+			const connection = await SimulatedConnection.open(name, network, process, address);
 			connection.serverRun = this.serverOf(name, shard)?.serverRun;
 			return connection;
 		};
@@ -175,17 +179,19 @@ export class SimulatedHardware {
 		return this.#options.postgres.has(service) ? 'postgres' : 'sqlite';
 	}
 
-	/** Adds the database of a service. Returns its machine, unless it is embedded. */
+	/** Adds the database of a service. Returns its machine, unless it is embedded or was added for another service. */
 	addDatabase(service: string, shard: number): DatabaseMachine | undefined {
 		const { kernel, network, embedded, postgres, restored, recording } = this.#options;
 		this.#services.add(service);
 		if (embedded && !postgres.has(service)) return undefined;
 		const name = shardName(service, shard);
+		if (this.#servers.has(name)) return undefined;
 		const ofPostgres = postgres.get(name);
 		const server = new DatabaseMachine({
 			kernel,
 			network,
 			service,
+			services: ofPostgres && [...ofPostgres.declarations.keys()],
 			shardName: name,
 			isInstant: this.#options.hasInstantServers,
 			openEngine: (surroundings) =>
@@ -194,7 +200,7 @@ export class SimulatedHardware {
 					: new PostgresEngine(ofPostgres, surroundings),
 			onStatement: (statement, changes) => recording.serverRan(statement, changes),
 		});
-		this.#servers.set(name, server);
+		for (const one of server.services) this.#servers.set(shardName(one, shard), server);
 		server.onCommit((statements) => recording.serverCommitted(statements));
 		return server;
 	}
@@ -217,7 +223,7 @@ export class SimulatedHardware {
 	/** @throws {TypeError} The service has no database. */
 	rows(service: string, statement: SqlStatement, shard: number = HOME_SHARD): readonly SqlRow[] {
 		const server = this.serverOf(service, shard);
-		if (server !== undefined) return server.rows(statement);
+		if (server !== undefined) return server.rows(statement, service);
 		const sql = statement.strings.join('?');
 		const values = statement.values as readonly SqliteValue[];
 		if (this.#options.replicated) return this.copiesOf(service).rows(sql, values);
@@ -255,7 +261,7 @@ export class SimulatedHardware {
 
 	/** Frees the memory of all databases. */
 	close(): void {
-		for (const server of this.#servers.values()) server.close();
+		for (const server of new Set(this.#servers.values())) server.close();
 		for (const storage of this.#storages.values()) storage.close();
 	}
 

@@ -748,7 +748,12 @@ export class SimulatedWorld implements World {
 		return readRows(
 			this.#hardware.dialectOf(service),
 			(statement) => notingInvalidSql(owner, () => query(statement)),
-			(statement, rows) => this.#observer.evidence.read({ service, statement, rows }),
+			(statement, rows) =>
+				this.#observer.evidence.read({
+					database: this.#observer.recording.databaseOf(service),
+					statement,
+					rows,
+				}),
 		);
 	}
 

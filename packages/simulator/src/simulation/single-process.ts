@@ -170,6 +170,6 @@ export class SingleProcess implements ReferenceMachine {
 		const server = hardware.serverOf(service);
 		if (server === undefined) return new SqliteReference(hardware.embeddedFile(name, service));
 		network.setDistance(name, server.name, 0);
-		return new PostgresReference(server);
+		return new PostgresReference(server, service);
 	}
 }

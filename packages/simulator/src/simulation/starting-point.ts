@@ -1,8 +1,10 @@
 import { statSync } from 'node:fs';
 import type { App } from 'flotilla';
+import type { Database } from 'flotilla/engine';
 import type { Projection } from 'flotilla/projections';
-import { PostgresEngine } from '../database/postgres-engine.ts';
+import { PostgresEngine, type PostgresServer } from '../database/postgres-engine.ts';
 import { Chance } from '../kernel/chance.ts';
+import { databaseOn } from '../snapshot/engine-database.ts';
 import { type RestoredFiles, restoreFiles } from '../snapshot/restore-files.ts';
 import { inspectSnapshot, type SnapshotFile } from '../snapshot/snapshot-file.ts';
 import { readStoredData, type StoredData } from '../snapshot/stored-data.ts';
@@ -63,20 +65,25 @@ async function restore(
 ): Promise<StartingPoint> {
 	using loans = new DisposableStack();
 	const borrowed = await borrowServers(versions, options, loans);
-	const engines = new Map(
-		borrowed.entries().map(([service, { server, declaration }]) => {
-			const random = new Chance(0).stream(service);
-			const surroundings = { service, random, wallMs: () => Date.parse(file.takenAt) };
-			return [service, new PostgresEngine({ server, declaration }, surroundings)];
-		}),
-	);
-	const files = await restoreFiles(versions[0], file, engines);
+	const engines = new Map<PostgresServer, PostgresEngine>();
+	const databases = new Map<string, Database>();
+	for (const [service, server] of borrowed) {
+		const random = new Chance(0).stream(service);
+		const surroundings = { service, random, wallMs: () => Date.parse(file.takenAt) };
+		const engine = engines.getOrInsertComputed(
+			server,
+			() => new PostgresEngine(server, surroundings),
+		);
+		const [hostedBy] = server.declarations.keys();
+		databases.set(service, { ...databaseOn(service, engine.of(service)), hostedBy });
+	}
+	const files = await restoreFiles(versions[0], file, databases);
 	const data = await readStoredData(file);
 	// The servers never return to their pool, which lends empty ones.
 	loans.move();
 	const servers = new Map(
 		borrowed.entries().map(([name, one]) => [name, { ...one, isRestored: true }]),
 	);
-	for (const { server } of servers.values()) server.keepState();
+	for (const { server } of engines.keys()) server.keepState();
 	return { ...files, takenAt: file.takenAt, data, servers };
 }

@@ -1,8 +1,8 @@
 import type { Database, ScriptSession } from 'flotilla/engine';
-import type { Access, DatabaseEngine } from '../database/database-engine.ts';
+import type { Access, ServiceEngine } from '../database/database-engine.ts';
 
 /** Gives a tool with one transaction at a time, such as a restore, direct access to a simulated PostgreSQL. No virtual time passes. */
-export function databaseOn(name: string, engine: DatabaseEngine): Database {
+export function databaseOn(name: string, engine: ServiceEngine): Database {
 	const running =
 		(access: Access) =>
 		async <T>(work: (session: ScriptSession) => Promise<T>): Promise<T> => {

@@ -3,9 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import type { App } from 'flotilla';
-import { type Databases, nodeHost } from 'flotilla/engine';
-import type { DatabaseEngine } from '../database/database-engine.ts';
-import { databaseOn } from './engine-database.ts';
+import { type Database, type Databases, nodeHost } from 'flotilla/engine';
 import { type SnapshotFile, withBackups } from './snapshot-file.ts';
 
 /** The content of a data directory after a restore, by the name of the service. */
@@ -17,28 +15,26 @@ export interface RestoredFiles {
 }
 
 /**
- * Runs `flotilla restore` with a temporary directory, and with the given engines as the databases of their services.
+ * Runs `flotilla restore` with a temporary directory, and with the given databases for their services.
  *
  * @throws {TypeError} The snapshot is damaged, or does not fit the app.
  */
 export function restoreFiles(
 	app: App,
 	{ path, takenAt }: SnapshotFile,
-	engines: ReadonlyMap<string, DatabaseEngine>,
+	given: ReadonlyMap<string, Database>,
 ): Promise<RestoredFiles> {
 	return withBackups(async ({ restoreOnHost, journalPath }) => {
 		await using directory = await mkdtempDisposable(join(tmpdir(), 'flotilla-sim-'));
 		const real = nodeHost({ logLevel: 'error' });
-		const open: Databases['open'] = async (name, options) => {
-			const engine = engines.get(name);
-			return engine === undefined ? real.databases.open(name, options) : databaseOn(name, engine);
-		};
+		const open: Databases['open'] = async (name, options) =>
+			given.get(name) ?? real.databases.open(name, options);
 		// Migrations record their time, which must be the same in every thread.
 		const clock = Object.assign(real.clock, { wallMs: () => Date.parse(takenAt) });
 		const host = { ...real, clock, databases: { open } };
 		const { services, crdts } = await restoreOnHost(app, path, { dataDir: directory.path, host });
 		const [images, journals] = [new Map<string, Uint8Array>(), new Map<string, Uint8Array>()];
-		for (const { name } of services.filter((one) => !engines.has(one.name)))
+		for (const { name } of services.filter((one) => !given.has(one.name)))
 			images.set(name, imageOf(join(directory.path, `${name}.sqlite`)));
 		for (const name of crdts) {
 			const journal = await readFile(journalPath(directory.path, name)).catch(ignoreAbsence);

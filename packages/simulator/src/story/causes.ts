@@ -190,8 +190,8 @@ function subjectOf(clues: Clues, history: History): Subject {
 		({ statements }) => statements.filter(({ shape }) => !shape.isPlatform),
 	);
 	const queries = reads.length > 0 ? reads : own.map(asRead);
-	const tables = queries.flatMap(({ service, statement }) =>
-		shapeOf(statement.strings).tables.map((table) => `${service} ${table}`),
+	const tables = queries.flatMap(({ database, statement }) =>
+		shapeOf(statement.strings).tables.map((table) => `${database} ${table}`),
 	);
 	const few = queries.filter(({ rows }) => rows.length <= ROWS_OF_INTEREST);
 	const candidates = [
@@ -213,7 +213,7 @@ function subjectOf(clues: Clues, history: History): Subject {
 }
 
 function asRead({ transaction, statement, rows = [] }: RecordedStatement): CheckRead {
-	return { service: transaction.service, statement, rows };
+	return { database: transaction.database, statement, rows };
 }
 
 /** The committed writes of a recording, in the order of their commits. */
@@ -298,14 +298,14 @@ class History {
 	}
 
 	/** The transactions that have last written each column of the single rows that a transaction has read. */
-	writersSeenBy({ service, statements }: RecordedTransaction): readonly RecordedTransaction[] {
+	writersSeenBy({ database, statements }: RecordedTransaction): readonly RecordedTransaction[] {
 		const reads = statements.filter(
 			(one) => one.shape.verb === 'select' && one.rows?.length === 1 && namesRows(one),
 		);
 		return reads.flatMap((read) => {
 			const earlier = this.#writes.filter(
 				(write) =>
-					write.transaction.service === service &&
+					write.transaction.database === database &&
 					write.order < read.order &&
 					write.changes !== 0 &&
 					concernSameRows(read, write),
@@ -412,7 +412,7 @@ class History {
 	#isInTables({ transaction, shape }: RecordedStatement, { tables }: Subject): boolean {
 		return tables.size === 0
 			? !shape.isPlatform
-			: tables.has(`${transaction.service} ${shape.target}`);
+			: tables.has(`${transaction.database} ${shape.target}`);
 	}
 
 	/** Rare identifiers weigh more. A write may name its row by another key, so those that it has read there count half. */

@@ -4,7 +4,8 @@ import { identifiersIn, isKeyColumn } from './word-lists.ts';
 
 /** A query of a check on the committed data. */
 export interface CheckRead {
-	readonly service: string;
+	/** See `RecordedTransaction.database`. */
+	readonly database: string;
 	readonly statement: SqlStatement;
 	readonly rows: readonly SqlRow[];
 }

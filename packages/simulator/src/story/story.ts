@@ -302,8 +302,8 @@ class StepWriter {
 	}
 
 	#ofTransaction(transaction: RecordedTransaction): Step[] {
-		const { service, machine, run, committedMs, statements } = transaction;
-		const common = { machine, peer: `db-${service}`, traceId: run?.traceId ?? '' };
+		const { database, machine, run, committedMs, statements } = transaction;
+		const common = { machine, peer: `db-${database}`, traceId: run?.traceId ?? '' };
 		const shown = statements.filter((one) => this.#isShown(one));
 		const some = withoutLoops(withoutOtherRows(shown, this.#parts.writes));
 		const dropped = rolledBackWriteOf(transaction);

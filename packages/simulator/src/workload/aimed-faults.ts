@@ -111,8 +111,10 @@ export class AimedFaults {
 			return;
 		}
 		// The outcome belongs to the service that has enqueued the job.
-		const { service, machine } = moment === 'end' ? run.cause.run : run;
-		const database = databaseMachineName(shardName(service, shardOfMachine(machine)));
+		const { service, machine, transactions } = moment === 'end' ? run.cause.run : run;
+		const database = databaseMachineName(
+			shardName(transactions[0]?.database ?? service, shardOfMachine(machine)),
+		);
 		if (!machines.databases.includes(database) || !machines.running(database)) return;
 		if (!this.#strikesJob(run, fault, `the database machine ${database} stops`)) return;
 		this.#strike(OUTAGE_MS, () => {
@@ -124,12 +126,12 @@ export class AimedFaults {
 	}
 
 	/** Faults slow the calls down, so that a delayed job would only become due after `forMs`. */
-	#waitForJob({ actions, service }: RecordedTransaction): void {
+	#waitForJob({ actions, database }: RecordedTransaction): void {
 		const { kernel, machines } = this.#parts;
 		const fault = this.#jobAim?.fault;
 		if (fault === undefined || this.#hasWaitedForJob || !kernel.faults.isSelected(fault)) return;
 		if (!actions.some(({ kind }) => kind === 'enqueue')) return;
-		if (fault === 'database.crash' && !machines.databases.includes(databaseMachineName(service)))
+		if (fault === 'database.crash' && !machines.databases.includes(databaseMachineName(database)))
 			return;
 		this.#hasWaitedForJob = true;
 		kernel.faults.suspend(JOB_WAIT_MS);

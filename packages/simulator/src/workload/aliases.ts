@@ -139,7 +139,7 @@ function isIdColumn(name: string): boolean {
 function columnOf({ transaction, shape }: RecordedStatement, name: string): Column {
 	const [table = ''] = shape.tables;
 	return {
-		key: columnKeyOf(transaction.service, table, name),
+		key: columnKeyOf(transaction.database, table, name),
 		thing: thingOf({ name }) ?? wordsOf(table).at(-1),
 	};
 }

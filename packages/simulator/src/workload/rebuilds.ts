@@ -81,7 +81,7 @@ async function compareRebuilds(
 				`before:  ${textOf(lost) || 'no such row'}`,
 				`rebuilt: ${textOf(gained) || 'no such row'}`,
 			].join('\n'),
-			reads: [{ service, statement, rows: after }],
+			reads: [{ database: host.recording.databaseOf(service), statement, rows: after }],
 			blamed: identifiersIn(lost ?? gained),
 		});
 	}

@@ -4,6 +4,7 @@ import {
 	isStale,
 	migrationSettingsOf,
 	PLATFORM_SCHEMA,
+	platformSchemaOf,
 	postgresError,
 	resultOf,
 	type StatementResponse,
@@ -41,6 +42,14 @@ export interface Outcome {
 	readonly text: string;
 }
 
+/** A service, and the settings of its sessions. */
+interface Served {
+	readonly name: string;
+	/** As a statement. */
+	readonly settings: string;
+	readonly migrationSettings: ReturnType<typeof migrationSettingsOf>;
+}
+
 /**
  * PostgreSQL with one synchronous session, whose results depend only on the calls since its last reset. Values and
  * errors are those of `@flotilla/postgres`. After a crash of PGlite, every request throws a plain `Error` until the reset.
@@ -55,9 +64,10 @@ export class DeterministicPostgres {
 	#restore: () => void;
 	#session: SynchronousSession;
 	#texts = new StatementTexts();
-	#name = '';
-	#settings = '';
-	#migrationSettings: ReturnType<typeof migrationSettingsOf> = {};
+	#services: ReadonlyMap<string, Served> = new Map();
+	#served: Served = { name: '', settings: '', migrationSettings: {} };
+	/** Whether it has returned to an earlier state, in which the session may have the settings of another service. */
+	#isRewound = false;
 	#crash: Error | undefined;
 	/** Only the last one, because it is as large as the server. */
 	#template: Template | undefined;
@@ -106,34 +116,49 @@ export class DeterministicPostgres {
 		return this.#lockWaits.cancelled > 0;
 	}
 
-	/** Makes it the database of a service, with the settings of a real connection. */
-	serve(service: string, declaration: DatabaseDeclaration): void {
-		const schemas = {
-			schema: PLATFORM_SCHEMA,
-			searchPath: searchPathFor(declaration, PLATFORM_SCHEMA),
-		};
-		const settings = settingsOf({
-			url: 'postgres://',
-			...schemas,
-			statementTimeoutMs: 0,
-			// The machine has its own timeouts, in virtual time.
-			settings: UNLIMITED,
-		});
-		this.#name = service;
-		this.#settings = applying(settings, false);
-		this.#migrationSettings = migrationSettingsOf(schemas);
-		this.script(`create schema ${PLATFORM_SCHEMA}`);
+	/** Makes it the database of services, and enters the first. */
+	serve(declarations: ReadonlyMap<string, DatabaseDeclaration>): void {
+		const services = new Map<string, Served>();
+		for (const [name, declaration] of declarations) {
+			const schema = services.size === 0 ? PLATFORM_SCHEMA : platformSchemaOf(name);
+			const schemas = { schema, searchPath: searchPathFor(declaration, schema) };
+			const settings = settingsOf({
+				url: 'postgres://',
+				...schemas,
+				statementTimeoutMs: 0,
+				// The machine has its own timeouts, in virtual time.
+				settings: UNLIMITED,
+			});
+			services.set(name, {
+				name,
+				settings: applying(settings, false),
+				migrationSettings: migrationSettingsOf(schemas),
+			});
+			this.script(`create schema "${schema}"`);
+		}
+		this.#services = services;
+		this.#served = services.values().next().value as Served;
+		this.#session.user = this.#served.name;
 		this.resetSession();
+	}
+
+	/** Gives the session the settings that a real connection of one of its services has. No transaction may be open. */
+	enter(service: string): void {
+		if (this.#services.size === 1 || (service === this.#served.name && !this.#isRewound)) return;
+		this.#served = this.#services.get(service) as Served;
+		this.#session.user = service;
+		this.#isRewound = false;
+		this.script(this.#served.settings);
 	}
 
 	/** Applies the settings of migrations, until the end of the transaction or until `resetSession`. */
 	prepareMigration(scope: 'transaction' | 'session'): void {
-		this.script(applying(this.#migrationSettings, scope === 'transaction'));
+		this.script(applying(this.#served.migrationSettings, scope === 'transaction'));
 	}
 
 	/** Undoes what a migration may have changed in the session, and drops the plans of the earlier tables. */
 	resetSession(): void {
-		this.script(`reset role; reset all; ${this.#settings}`);
+		this.script(`reset role; reset all; ${this.#served.settings}`);
 		this.#session.forgetStatements();
 	}
 
@@ -184,7 +209,7 @@ export class DeterministicPostgres {
 		return () => {
 			if (this.#sandbox.newLibraries !== newLibraries) {
 				throw new TypeError(
-					`A statement of '${this.#name}' has loaded a library of PostgreSQL, so PGlite cannot return to an earlier state.`,
+					`A statement of '${this.#served.name}' has loaded a library of PostgreSQL, so PGlite cannot return to an earlier state.`,
 				);
 			}
 			for (const restore of parts) restore();
@@ -241,6 +266,7 @@ export class DeterministicPostgres {
 		const parts = [snapshots.take(), this.#sandbox.save(), this.#lockWaits.save()];
 		return () => {
 			for (const restore of parts) restore();
+			this.#isRewound = true;
 		};
 	}
 
@@ -266,7 +292,7 @@ export class DeterministicPostgres {
 				this.#crash = crashOf(text, cause);
 				throw this.#crash;
 			}
-			const error = postgresError(this.#name, cause);
+			const error = postgresError(this.#served.name, cause);
 			if (isStale(error)) this.#session.forgetStatements();
 			throw error;
 		}

@@ -45,6 +45,8 @@ interface Response extends Description {
 /** The session of a PGlite over PostgreSQL's wire protocol, without any waiting. Methods throw the server's errors, and those of its backend. */
 export class SynchronousSession {
 	isInTransaction = false;
+	/** Each user has its own prepared statements, because one text may name different tables. */
+	user = '';
 	readonly #backend: Backend;
 	/** By text. Caching by template would let the history of the thread decide about plans, and so about row order. */
 	#prepared = new Map<string, Prepared>();
@@ -85,7 +87,7 @@ export class SynchronousSession {
 	}
 
 	#prepare({ text, declaredTypes }: PostgresStatement): Prepared {
-		const key = `${declaredTypes} ${text}`;
+		const key = `${this.user} ${declaredTypes} ${text}`;
 		const known = this.#prepared.get(key);
 		if (known !== undefined) return known;
 		const isKept = PLANNED.includes(describe(text, 'postgres').verb) && this.#names < PREPARED_MAX;

@@ -59,7 +59,7 @@ export function comparedClocks({ runs, transactions }: Recording): Suspicion[] {
 		)
 		.flatMap((comparison) => {
 			const { transaction, shape } = comparison.statement;
-			const ofTable = writes.get(`${transaction.service} ${shape.tables[0]}`) ?? [];
+			const ofTable = writes.get(`${transaction.database} ${shape.tables[0]}`) ?? [];
 			if (keepsOnlyMaximum(comparison, ofTable)) return [];
 			const stored = storedReadingOf(comparison, ofTable);
 			return stored && isInverted(stored, comparison.own) ? suspicionOf(comparison, stored) : [];

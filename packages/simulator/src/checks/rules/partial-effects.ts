@@ -56,7 +56,7 @@ function leftBehind(
 	const isReaction = (run: HandlerRun): boolean => run.startMs >= rejectedMs || run === lastStep;
 	const undone = undoneByHand(isSaga ? family : []);
 	const mayUndo = (other: HandlerRun, writer: HandlerRun): boolean => {
-		if (other === writer || other.service !== writer.service || !hasCommitted(other)) return false;
+		if (other === writer || !sharesDatabase(other, writer) || !hasCommitted(other)) return false;
 		const isInSameTable = tablesOf(other).some((table) => tablesOf(writer).includes(table));
 		// A plain command may undo a call by another one, and only then throw.
 		if (!isReaction(other) && !isSaga) return isInSameTable;
@@ -151,6 +151,13 @@ function readsAny({ transactions }: HandlerRun, tables: readonly string[]): bool
 }
 
 /** The tables that a run has tried to change. */
+function sharesDatabase(one: HandlerRun, other: HandlerRun): boolean {
+	return (
+		one.service === other.service ||
+		one.transactions.some(({ database }) => database === other.transactions[0]?.database)
+	);
+}
+
 function tablesOf({ transactions }: HandlerRun): readonly string[] {
 	return transactions.flatMap(({ statements }) =>
 		statements.flatMap(({ shape }) => (shape.isPlatform ? [] : (shape.target ?? []))),

@@ -16,7 +16,7 @@ function recorded(text: string, hasUniqueId = true): RecordedStatement {
 	const table = { name: 't', columns: ['seat', 'a'], primaryKey, keys } as unknown as Table;
 	const traits = new TableTraits();
 	traits.askDatabase = () => ({ read: [table], written: [] });
-	const shape = traits.shapeOf({ service: 'a', machine: 'a' }, statement);
+	const shape = traits.shapeOf({ service: 'a', database: 'a', machine: 'a' }, statement);
 	return { statement, shape } as RecordedStatement;
 }
 

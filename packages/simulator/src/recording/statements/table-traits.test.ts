@@ -19,7 +19,7 @@ function open() {
 	traits.askDatabase = (_, { strings }) => sqlite.usesOf(strings.join('?'));
 	const shapeOf = (text: string, name = 'a'): SqlShape =>
 		traits.shapeOf(
-			{ service: 'bank', machine: 'one', run: { name } },
+			{ service: 'bank', database: 'bank', machine: 'one', run: { name } },
 			{ strings: text.split('?'), values: [] },
 		);
 	return { shapeOf, sqlite, [Symbol.dispose]: () => sqlite.close() };

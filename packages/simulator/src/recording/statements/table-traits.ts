@@ -9,6 +9,7 @@ import { plainName, type SqlShape, shapeOf } from './sql-shape.ts';
 /** The origin of a statement. */
 interface Sender {
 	readonly service: string;
+	readonly database: string;
 	readonly machine: string;
 	readonly run?: { readonly name: string } | undefined;
 }
@@ -20,7 +21,7 @@ const GATES = ['flotilla_tenants', 'flotilla_gates'];
 export class TableTraits {
 	/** The hardware of the run replaces it. */
 	askDatabase: (sender: Sender, statement: SqlStatement) => TableUses | undefined = () => undefined;
-	/** By `SERVICE TABLE`. */
+	/** By `DATABASE TABLE`. */
 	readonly #tables = new Map<string, KnownTable>();
 	/** By service and `SqlShape.text`. */
 	readonly #shapes = new Map<string, Map<string, SqlShape>>();
@@ -37,7 +38,7 @@ export class TableTraits {
 		return shape;
 	}
 
-	/** @param table As `SERVICE TABLE`. A statement must have used it. */
+	/** @param table As `DATABASE TABLE`. A statement must have used it. */
 	declarationOf(table: string): Table | undefined {
 		return this.#tables.get(table)?.declared;
 	}
@@ -56,7 +57,7 @@ export class TableTraits {
 			.filter((table) => nameOf(table) === target || uses.read.includes(table))
 			.filter((table) => !GATES.includes(nameOf(table)))
 			.toSorted((left, right) => placeOf(left) - placeOf(right));
-		const known = [...new Set(used.map((table) => this.#know(sender.service, table)))];
+		const known = [...new Set(used.map((table) => this.#know(sender.database, table)))];
 		const tables = [...new Set(used.map(nameOf))];
 		for (const column of ofText.assigned) known[0]?.noteAssigned(column);
 		for (const { role, column } of bindingsOf(template)) {
@@ -71,8 +72,8 @@ export class TableTraits {
 		};
 	}
 
-	#know(service: string, table: Table): KnownTable {
-		const key = `${service} ${nameOf(table)}`;
+	#know(database: string, table: Table): KnownTable {
+		const key = `${database} ${nameOf(table)}`;
 		const known = this.#tables.getOrInsertComputed(key, () => new KnownTable(table));
 		known.redeclare(table);
 		return known;

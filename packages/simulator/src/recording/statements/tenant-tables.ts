@@ -26,12 +26,12 @@ export function namesTenant(recorded: RecordedStatement): boolean {
 /** Finds the tables of an app in which every insert of a tenant has stored that tenant. */
 export function tenantTablesOf({ transactions, traits }: Recording): TenantTable[] {
 	const uses = new Map<string, { name: string; statements: RecordedStatement[] }>();
-	for (const { service, statements } of transactions) {
+	for (const { database, statements } of transactions) {
 		for (const one of statements) {
 			if (one.shape.isPlatform || tenantOf(one) === undefined) continue;
 			for (const name of one.shape.tables)
 				uses
-					.getOrInsertComputed(`${service} ${name}`, () => ({ name, statements: [] }))
+					.getOrInsertComputed(`${database} ${name}`, () => ({ name, statements: [] }))
 					.statements.push(one);
 		}
 	}

@@ -38,8 +38,8 @@ export class Lookups {
 			if (field === undefined || other !== undefined) continue;
 			const columns = this.#columns.getOrInsertComputed(`${address} ${field}`, () => new Set());
 			for (const table of shape.tables) {
-				columns.add(columnKeyOf(transaction.service, table, column));
-				columns.add(columnKeyOf(transaction.service, table, UNNAMED));
+				columns.add(columnKeyOf(transaction.database, table, column));
+				columns.add(columnKeyOf(transaction.database, table, UNNAMED));
 			}
 		}
 	}
@@ -47,7 +47,7 @@ export class Lookups {
 	#found({ statement, shape, rows = [], transaction }: RecordedStatement): void {
 		const add = (table: string, column: string, value: unknown): void => {
 			if (typeof value !== 'string') return;
-			const key = columnKeyOf(transaction.service, table, column);
+			const key = columnKeyOf(transaction.database, table, column);
 			this.#values.getOrInsertComputed(key, () => new Set()).add(value);
 		};
 		if (shape.target !== undefined) {
@@ -63,6 +63,6 @@ export class Lookups {
 /** Stands for all columns of an insert that names none. */
 const UNNAMED = '';
 
-export function columnKeyOf(service: string, table: string, column: string): string {
-	return `${service} ${table} ${fieldKeyOf(column)}`;
+export function columnKeyOf(database: string, table: string, column: string): string {
+	return `${database} ${table} ${fieldKeyOf(column)}`;
 }

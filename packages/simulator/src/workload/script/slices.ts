@@ -103,7 +103,7 @@ export class Slices {
 	/** For each of its tables: the writes with its keys, and those that name the same rows by other keys. */
 	readonly #writesBefore = memoized((statement: RecordedStatement) =>
 		statement.shape.tables.flatMap((table) => {
-			const earlier = (this.#writes.get(`${statement.transaction.service} ${table}`) ?? []).filter(
+			const earlier = (this.#writes.get(`${statement.transaction.database} ${table}`) ?? []).filter(
 				({ order }) => order < statement.order,
 			);
 			const direct = new Set(earlier.filter((write) => mayDependOn(statement, write)));

@@ -17,12 +17,13 @@ export function checkVersion(app: App, head: Head): void {
 			fail(`The snapshot has a database of '${name}', which the app lacks. ${SAME_VERSION}`);
 		if (service.database?.managedElsewhere) continue;
 		for (const applied of migrations.filter(({ owner }) => owner === 'service')) {
-			const { sql = '' } = service.migrations.find((one) => one.name === applied.name) ?? {};
+			const { sql = '', formerChecksums = [] } =
+				service.migrations.find((one) => one.name === applied.name) ?? {};
 			const checksum = hash(
 				'sha256',
 				(typeof sql === 'string' ? sql : sql[dialect]).replaceAll('\r\n', '\n'),
 			);
-			if (checksum !== applied.checksum)
+			if (checksum !== applied.checksum && !formerChecksums.includes(applied.checksum))
 				fail(
 					`The snapshot has the migration '${applied.name}' of '${name}', which the app lacks or has edited. ${SAME_VERSION}`,
 				);

@@ -59,7 +59,7 @@ export function openPlaces() {
 		newPath,
 		embedded: (): Place => ({ dataDir: newPath(), logLevel: 'error' }),
 		/** Each has its own database, in which no other test has a service of the same name. */
-		async onServer(layout: 'schema' | 'database' = 'schema'): Promise<Required<Place>> {
+		async onServer(layout: 'schema' | 'database' | 'default' = 'schema'): Promise<Required<Place>> {
 			const prefix = `${name}_${count}_`;
 			const dataDir = newPath();
 			opened.defer(() => dropDatabases(prefix));
@@ -69,7 +69,10 @@ export function openPlaces() {
 			return {
 				dataDir,
 				logLevel: 'error',
-				databases: postgres({ url: new URL(`/${prefix}`, url).href, layout }),
+				databases: postgres({
+					url: new URL(`/${prefix}`, url).href,
+					...(layout === 'schema' && { layout }),
+				}),
 			};
 		},
 	});

@@ -7,6 +7,7 @@ import { namesOf } from '../../scenarios.ts';
 import { Documents } from '../documents/app.ts';
 import { tickets } from '../tickets/tickets.sim.ts';
 import * as features from './postgres.sim.ts';
+import './shared-tables.ts';
 
 const app = tickets.app as string;
 

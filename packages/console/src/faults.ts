@@ -38,7 +38,7 @@ export class Faults implements AsyncDisposable {
 
 	/** Returns the reason if it has not begun. */
 	begin(
-		{ name, processId, data }: LocalProcess,
+		{ name, processId, data, services }: LocalProcess,
 		kind: FaultKind,
 		forMs: number,
 	): string | undefined {
@@ -47,7 +47,7 @@ export class Faults implements AsyncDisposable {
 		// A fault must end even if the store fails.
 		const mark = (toMs: number, remark = '') =>
 			this.#store
-				.mark({ id, kind: 'fault', text: `${kind} ${name}${remark}`, fromMs, toMs })
+				.mark({ id, kind: 'fault', text: `${kind} ${name}${remark}`, fromMs, toMs, services })
 				.catch(() => {});
 		const ended = mark(fromMs + forMs)
 			.then(() => this.#inject({ kind, processId, data, forMs, signal: stop.signal }))

@@ -120,6 +120,12 @@ export const Mark = z.object({
 });
 export type Mark = z.infer<typeof Mark>;
 
+/** A mark to record. */
+export type NewMark = Mark & {
+	/** The services that a fault hits. Only an alert whose bad calls touch one of them names it. Default: all. */
+	readonly services?: readonly string[];
+};
+
 /** The promise of an operation: this share of its calls succeeds within this time. */
 export const Slo = z.object({
 	service: z.string(),
@@ -134,8 +140,10 @@ export const Alert = Slo.extend({
 	id: z.int(),
 	sinceMs: z.number(),
 	untilMs: z.number().optional().describe('Absent while it lasts.'),
-	reached: z.number().describe('The share of good calls when it was raised.'),
-	follows: Mark.optional(),
+	reached: z.number().describe('The share of good calls from its start to its end, or until now.'),
+	calls: z.number().optional().describe('In that time. Absent in alerts of earlier versions.'),
+	badCalls: z.number().optional().describe('Those of them that failed or were late.'),
+	follows: Mark.optional().describe('Absent unless one fits the start and the bad calls.'),
 	traceId: z.string().optional().describe('A call that missed it.'),
 	text: z.string().describe('All of it in words.'),
 });
@@ -203,7 +211,7 @@ export const queries = {
 		}),
 		output: pageOf(LogLine),
 	},
-	/** Routes, operations and subscribers with their metrics. */
+	/** Routes, operations and subscribers with their metrics, as their callers saw them. */
 	operations: {
 		input: z.object({ ...range, ...page, ...operation, run }),
 		output: pageOf(
@@ -214,12 +222,26 @@ export const queries = {
 			}),
 		),
 	},
-	/** The combined metrics of the matching operations, in at most 200 steps. Steps without calls are absent. */
+	/**
+	 * The combined metrics of the matching operations, in at most 200 steps. Steps without calls are absent. Without a
+	 * service and an operation, each request counts once: at the gateway, or without one where its trace begins.
+	 */
 	history: {
 		input: z.object({ ...range, ...operation, run }),
 		output: z.object({
 			stepMs: z.number(),
 			points: z.array(CallStats.extend({ timeMs: z.number() })),
+			total: CallStats.describe('All steps together.'),
+			failing: z
+				.array(
+					z.object({
+						service: z.string(),
+						points: z.array(
+							z.object({ timeMs: z.number(), calls: z.number(), failed: z.number() }),
+						),
+					}),
+				)
+				.describe('Beside the requests: the five services with the most failed calls.'),
 		}),
 	},
 	/** All metrics by name. */
@@ -282,7 +304,7 @@ export const queries = {
 	},
 	/** Faults, and a deploy for each run. */
 	marks: { input: z.object({ ...range, ...page }), output: pageOf(Mark) },
-	/** SLOs, with the share of good calls in the last 5 minutes. */
+	/** The SLOs of running or called operations, with the share of good calls in the last 5 minutes. */
 	slos: {
 		input: z.object(page),
 		output: pageOf(Slo.extend({ calls: z.number(), reached: z.number() })),
@@ -315,5 +337,5 @@ export type Store = {
 	readonly [Name in QueryName]: (input: Input<Name>) => Promise<Output<Name>>;
 } & {
 	/** Records a fault or a deploy. */
-	readonly mark: (mark: Mark) => Promise<void>;
+	readonly mark: (mark: NewMark) => Promise<void>;
 };

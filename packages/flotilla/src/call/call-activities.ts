@@ -23,7 +23,10 @@ export class CallActivities {
 
 	/** @throws {FlotillaError} `FLOTILLA_CONTRACT_INVALID` for an impossible SLO. */
 	constructor(telemetry: Telemetry, operation: Operation, isRemote: boolean) {
-		if (!isRemote) checkSlo(operation);
+		if (!isRemote) {
+			checkSlo(operation);
+			announceSlo(telemetry, operation);
+		}
 		this.#telemetry = telemetry;
 		this.#operation = operation;
 		this.#isRemote = isRemote;
@@ -86,6 +89,17 @@ export class CallActivities {
 			message: 'call',
 		});
 	}
+}
+
+/** A collector learns of an SLO before the first call. */
+function announceSlo({ metrics }: Telemetry, { service, version, name, slo }: Operation): void {
+	if (slo === undefined) return;
+	const help = 'The share of calls that must succeed within `latency_ms`.';
+	metrics.gauge('flotilla.slo.target', help, {
+		'rpc.service': `${service}@${version}`,
+		'rpc.method': name,
+		latency_ms: String(slo.latencyMs),
+	}).value = slo.target;
 }
 
 /** `contract()` does not check it, because browsers would load the check. */

@@ -21,6 +21,13 @@ export function edgeOf(shape: Shape): Edge | undefined {
 	return isIncoming(shape) ? { from: peer, to: service, kind } : { from: service, to: peer, kind };
 }
 
+/** Whether the span is the caller's side of a call to an operation of a contract, `orders@1/place`. */
+export function isSent({ kind, name, peer }: Shape): boolean {
+	return (
+		(kind === 'client' || kind === 'producer') && peer !== undefined && name.startsWith(`${peer}@`)
+	);
+}
+
 /** Whether only its parent identifies the caller of a span, as for most external ones. */
 export function needsParent(shape: Shape): boolean {
 	return isIncoming(shape) && shape.peer === undefined;

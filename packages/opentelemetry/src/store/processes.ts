@@ -1,6 +1,6 @@
 import { type Attributes, boundedName } from '../batch.ts';
 import { limits } from '../limits.ts';
-import type { Input, Mark, Output } from '../queries.ts';
+import type { Input, NewMark, Output } from '../queries.ts';
 import { endless, type Search } from './search.ts';
 import { hourMs } from './series.ts';
 import type { Tables } from './tables.ts';
@@ -67,7 +67,11 @@ function backdateDeploy(tables: Tables, run: string, atMs: number): void {
 	tables.run(sql, atMs, atMs, run, atMs);
 }
 
-export function writeMark(tables: Tables, { id, kind, text, fromMs, toMs }: Mark): void {
+export function writeMark(tables: Tables, mark: NewMark): void {
+	const { id, kind, text, fromMs, toMs, services = [] } = mark;
+	if (services.length === 0) tables.run('delete from mark_services where mark = ?', id);
+	else
+		tables.run('insert or replace into mark_services values (?, ?)', id, JSON.stringify(services));
 	tables.run('insert or replace into marks values (?, ?, ?, ?, ?)', id, kind, text, fromMs, toMs);
 }
 

@@ -12,8 +12,11 @@ export const steps = [
 	{ stepMs: hourMs, keepMs: limits.keepCoarseMs, rangeMs: Number.POSITIVE_INFINITY },
 ] as const;
 
-/** The store derives these metrics from spans. */
-export type Derived = 'operations' | 'edges' | 'objectives';
+/**
+ * The store derives these metrics from spans. `sent` and `served` are the two sides of the calls between processes, which
+ * `operations` leaves out. `roots` are the calls that begin a trace.
+ */
+export type Derived = 'operations' | 'sent' | 'served' | 'roots' | 'edges' | 'objectives';
 
 type Definition = Pick<Metric, 'name' | 'unit' | 'help'> & {
 	readonly kind: Metric['kind'] | 'derived';

@@ -1,6 +1,6 @@
 import { durationAt, hasParent, idOf, type Shape, shapeAt } from '../batch.ts';
 import { limits } from '../limits.ts';
-import { edgeOf, isIncoming, sloOf } from './edges.ts';
+import { edgeOf, isIncoming, isSent, sloOf } from './edges.ts';
 import { type Arrival, HeldSpans, type SpanPlace } from './held-spans.ts';
 import { ParentEdges } from './parent-edges.ts';
 import { Route, Sampler } from './sampler.ts';
@@ -11,7 +11,10 @@ import type { Tally } from './tally.ts';
 /** Where the spans of one shape count. */
 interface Role {
 	readonly operation: { readonly tally: Tally; readonly route: Route } | undefined;
-	readonly edge: Tally | undefined;
+	/** Its edge, and the caller's side of an operation. */
+	readonly others: readonly Tally[];
+	/** Whether it is a request if it begins a trace. */
+	readonly isCall: boolean;
 	readonly slo:
 		| { readonly tally: Tally; readonly series: number; readonly latencyMs: number }
 		| undefined;
@@ -38,17 +41,22 @@ export class SpanCounter {
 		if (spans.shapeOf.length === 0) return [];
 		// Series expire, and new ones take their place.
 		for (const map of [this.#routes, this.misses])
-			if (map.size > 2 * limits.seriesPerMetric) map.clear();
+			if (map.size > 3 * limits.seriesPerMetric) map.clear();
 		const roles: Role[] = [];
 		const missed = new Map<number, number>();
+		let roots: Tally | undefined;
 		for (let index = 0; index < spans.shapeOf.length; index++) {
 			const shape = shapeAt(spans, index);
 			const place = spans.shapeOf[index] as number;
 			roles[place] ??= this.#roleOf(shape, !hasParent(spans, index), nowMs);
-			const { operation, edge, slo } = roles[place];
+			const { operation, others, isCall, slo } = roles[place];
 			const durationMs = durationAt(spans, index);
 			operation?.tally.record(durationMs, shape.failed);
-			edge?.record(durationMs, shape.failed);
+			for (const tally of others) tally.record(durationMs, shape.failed);
+			if (isCall && !hasParent(spans, index)) {
+				roots ??= this.#series.tallyOf(this.#series.derived('roots', {}, nowMs));
+				roots.record(durationMs, shape.failed);
+			}
 			if (slo === undefined) continue;
 			slo.tally.count++;
 			if (!shape.failed && durationMs <= slo.latencyMs) continue;
@@ -77,9 +85,15 @@ export class SpanCounter {
 		const slo = sloOf(shape);
 		const promised = slo && all.derived('objectives', toStoredSlo(slo), nowMs);
 		const isOperation = isIncoming(shape) || (isRoot && edge === undefined);
+		const call = { service: shape.peer ?? '', operation: shape.name, caller: shape.service };
+		const others = [
+			edge && all.derived('edges', edge, nowMs),
+			isSent(shape) ? all.derived('sent', call, nowMs) : undefined,
+		];
 		return {
 			operation: isOperation ? this.#operationOf(shape, nowMs) : undefined,
-			edge: edge && all.tallyOf(all.derived('edges', edge, nowMs)),
+			others: others.flatMap((series) => (series ? [all.tallyOf(series)] : [])),
+			isCall: shape.kind === 'server' || (shape.kind === 'client' && isSent(shape)),
 			slo: promised && {
 				tally: all.tallyOf(promised),
 				series: promised.id,
@@ -88,8 +102,12 @@ export class SpanCounter {
 		};
 	}
 
-	#operationOf({ service, name, kind }: Shape, nowMs: number): Role['operation'] {
-		const series = this.#series.derived('operations', { service, operation: name, kind }, nowMs);
+	#operationOf(shape: Shape, nowMs: number): Role['operation'] {
+		const { service, name: operation, kind, peer: caller = '', attributes } = shape;
+		const series =
+			attributes['flotilla.remote'] === true
+				? this.#series.derived('served', { service, operation, caller }, nowMs)
+				: this.#series.derived('operations', { service, operation, kind }, nowMs);
 		const route = this.#routes.get(series.id) ?? new Route();
 		this.#routes.set(series.id, route);
 		return { tally: this.#series.tallyOf(series), route };

@@ -1,7 +1,7 @@
 import { renameSync, rmSync, statfsSync, statSync } from 'node:fs';
 import type { Batch } from '../batch.ts';
 import { limits } from '../limits.ts';
-import type { Input, Mark, Output, QueryName } from '../queries.ts';
+import type { Input, NewMark, Output, QueryName } from '../queries.ts';
 import { repairedResult } from '../repair.ts';
 import { alerts, postAlerts, reviewAlerts, slos } from './alerts.ts';
 import { logs } from './logs.ts';
@@ -88,7 +88,7 @@ export class SqliteStore {
 		});
 	}
 
-	mark(mark: Mark): void {
+	mark(mark: NewMark): void {
 		this.#change(() => writeMark(this.#tables, mark));
 	}
 

@@ -154,3 +154,53 @@ test('a flood of processes and of names of spans counts as other', async () => {
 		calls: 3,
 	});
 });
+
+const charge = { name: 'payments@1/charge' };
+const sent = { ...charge, kind: 'client', service: 'orders', peer: 'payments' } as const;
+const served = (peer: string) =>
+	({ ...charge, service: 'payments', peer, attributes: { 'flotilla.remote': true } }) as const;
+
+test('a call counts once and as its caller saw it, also if it reached no instance', async () => {
+	using kept = new TestStore();
+	kept.write([
+		{ trace: 1, ...sent },
+		{ trace: 2, ...sent, failed: true },
+		{ trace: 3, ...sent, failed: true },
+	]);
+	// The second call had timed out. The caller `ledger` sends no telemetry.
+	kept.write(
+		[1, 2, 4].map((trace) => ({
+			trace,
+			id: 2,
+			parent: 1,
+			...served(trace === 4 ? 'ledger' : 'orders'),
+		})),
+		from('two', 'first'),
+	);
+	const all = { calls: 4, failed: 2 };
+	const { rows } = await kept.ask('operations');
+	assert.partialDeepStrictEqual(rows, [{ service: 'payments', operation: charge.name, ...all }]);
+	assert.equal(rows.length, 1);
+	assert.partialDeepStrictEqual((await kept.ask('history', { service: 'payments' })).points, [all]);
+	const { nodes } = await kept.ask('map');
+	assert.partialDeepStrictEqual(nodes[0], { name: 'payments', instances: 1, ...all });
+});
+
+for (const service of ['gateway', 'orders']) {
+	test(`a request to ${service} counts once in the history of the app, beside the services that fail`, async () => {
+		using kept = new TestStore();
+		kept.write(
+			times(20, (trace) => [
+				// A gateway continues the trace of its client.
+				{ trace, service, ...(service === 'gateway' && { parent: 9 }) },
+				{ trace, id: 2, parent: 1, name: 'get', service: 'products', peer: service },
+				{ trace, id: 3, parent: 1, ...sent, failed: trace <= 5 },
+			]).flat(),
+		);
+		const { points, failing } = await kept.ask('history');
+		assert.partialDeepStrictEqual(points, [{ calls: 20, failed: 0 }]);
+		assert.deepEqual(failing, [
+			{ service: 'payments', points: [{ timeMs: startMs, calls: 20, failed: 5 }] },
+		]);
+	});
+}

@@ -1,16 +1,15 @@
 import { type Attributes, boundedName } from '../batch.ts';
 import { limits } from '../limits.ts';
 import type { CallStats, Input, Output } from '../queries.ts';
+import { type Operation, otherCall, otherOperation, readCalls } from './counted-calls.ts';
 import type { Edge } from './edges.ts';
-import { Period } from './period.ts';
+import { Period, type PointRow } from './period.ts';
 import { pageOf, type Search } from './search.ts';
 import { hourMs } from './series.ts';
-import { perSecond, Tallies } from './tally.ts';
+import { perSecond, Tallies, Tally } from './tally.ts';
 
-type Operation = Pick<Output<'operations'>['rows'][number], 'service' | 'operation' | 'kind'>;
 type NodeKind = Output<'map'>['nodes'][number]['kind'];
 
-const otherOperation: Operation = { service: 'other', operation: 'other', kind: 'server' };
 /** Earlier releases recorded the gateway as `edge`. */
 const gatewayNames = new Set(['gateway', 'edge']);
 
@@ -34,10 +33,11 @@ export async function map(search: Search, input: Input<'map'>): Promise<Output<'
 			if (kinds.has(name) || kinds.size < limits.seriesPerMetric) runsIn(name, id);
 		}
 	}
-	await period.readDerived('operations', otherOperation, (point, { service }) => {
-		nodes.of(service).add(point);
+	const ranIn = (point: PointRow, { service }: Pick<Operation, 'service'>) =>
 		runsIn(service, point.process);
-	});
+	await period.readDerived('operations', otherOperation, ranIn);
+	await period.readDerived('served', otherCall, ranIn);
+	await readCalls(period, (point, { service }) => nodes.of(service).add(point));
 	await period.readDerived('edges', otherEdge, (point, edge) => {
 		edges.of(edge).add(point);
 		if (edge.kind === 'database') {
@@ -71,7 +71,7 @@ export async function operations(
 ): Promise<Output<'operations'>> {
 	const period = new Period(search, input);
 	const found = new Tallies<Operation>();
-	await period.readDerived('operations', otherOperation, (point, operation) => {
+	await readCalls(period, (point, operation) => {
 		if (isAskedFor(operation, input)) found.of(operation).add(point);
 	});
 	const rows = [...found.all].map(([operation, tally]) => ({
@@ -81,17 +81,57 @@ export async function operations(
 	return pageOf(input, rows.sort(busiestFirst));
 }
 
+/** The most services in `failing`. */
+const failingMax = 5;
+
 export async function history(search: Search, input: Input<'history'>): Promise<Output<'history'>> {
 	const period = new Period(search, input);
-	const steps = new Tallies<number>();
-	await period.readDerived('operations', otherOperation, (point, operation) => {
-		if (isAskedFor(operation, input)) steps.of(period.chartTimeOf(point)).add(point);
+	const isOfApp = input.service === undefined && input.operation === undefined;
+	const matching = new Tallies<number>();
+	const requests = new Tallies<number>();
+	const services = new Map<string, Tallies<number>>();
+	await readCalls(period, (point, operation) => {
+		if (!isAskedFor(operation, input)) return;
+		const timeMs = period.chartTimeOf(point);
+		matching.of(timeMs).add(point);
+		if (!isOfApp) return;
+		const { service } = operation;
+		if (gatewayNames.has(service)) requests.of(timeMs).add(point);
+		else
+			services
+				.getOrInsertComputed(service, () => new Tallies())
+				.of(timeMs)
+				.add({ ...point, buckets: '[]' });
 	});
-	const points = [...steps.all].map(([timeMs, tally]) => ({
-		timeMs,
-		...tally.stats(period.coveredMs(timeMs)),
-	}));
-	return { stepMs: period.chartStepMs, points };
+	if (isOfApp && requests.all.size === 0) {
+		await period.readDerived('roots', {}, (point) =>
+			requests.of(period.chartTimeOf(point)).add(point),
+		);
+	}
+	// An app that only runs schedules and subscribers has no requests.
+	const steps = inOrder(requests.all.size > 0 ? requests : matching);
+	const failing = [...services]
+		.map(([service, own]) => ({ service, own: inOrder(own), failed: sumOf([...own.all]).failed }))
+		.filter(({ failed }) => failed > 0)
+		.sort((a, b) => b.failed - a.failed)
+		.slice(0, failingMax);
+	return {
+		stepMs: period.chartStepMs,
+		points: steps.map(([timeMs, tally]) => ({ timeMs, ...tally.stats(period.coveredMs(timeMs)) })),
+		total: sumOf(steps).stats(period.lengthMs),
+		failing: failing.map(({ service, own }) => ({
+			service,
+			points: own.map(([timeMs, { count, failed }]) => ({ timeMs, calls: count, failed })),
+		})),
+	};
+}
+
+function inOrder(steps: Tallies<number>): [timeMs: number, Tally][] {
+	return [...steps.all].sort(([a], [b]) => a - b);
+}
+
+function sumOf(steps: readonly [number, Tally][]): Tally {
+	return steps.reduce((sum, [, tally]) => sum.add(tally), new Tally());
 }
 
 export function metrics(search: Search, input: Input<'metrics'>): Output<'metrics'> {

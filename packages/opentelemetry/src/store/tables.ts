@@ -50,6 +50,13 @@ create table alerts (id integer primary key autoincrement, objective text, since
 	isTold integer, alert text);
 pragma user_version = ${format};`;
 
+/** Tables that earlier versions lack and ignore, so they need no new format. */
+const additions = `
+create table if not exists mark_services (mark text primary key, services text);
+create trigger if not exists forget_mark_services after delete on marks begin
+	delete from mark_services where mark = old.id;
+end;`;
+
 /** The database of a store. */
 export class Tables {
 	readonly #database: DatabaseSync;
@@ -70,6 +77,7 @@ export class Tables {
 				'pragma journal_mode = wal; pragma synchronous = normal; pragma journal_size_limit = 8388608',
 			);
 			if (found === 0) this.transaction(() => this.#database.exec(schema));
+			this.#database.exec(additions);
 			this.#database.function(
 				'add_buckets',
 				(one, other) => new Tally().addBuckets(String(one)).addBuckets(String(other)).buckets,

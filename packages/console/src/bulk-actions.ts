@@ -12,6 +12,8 @@ import {
 	WorkAdmin,
 } from 'flotilla/admin';
 import type { AuditLog } from './audit-log.ts';
+import { filterText, itemsText } from './bulk-text.ts';
+import { failedAgain } from './failed-again.ts';
 import type { BulkAction, BulkProposal } from './contract.ts';
 import { limits } from './limits.ts';
 
@@ -19,6 +21,7 @@ interface Entry {
 	shown: BulkAction;
 	/** Only while the action is `ready`. */
 	selection?: BulkSelection | undefined;
+	readonly app: AdminConnection;
 	readonly stop: AbortController;
 	/** Settles when nothing runs for it any more. */
 	idle?: Promise<void>;
@@ -53,10 +56,10 @@ export class BulkActions implements AsyncDisposable {
 	describe(id: string): { readonly action: string; readonly target: string } {
 		const shown = this.#entries.get(id)?.shown;
 		if (shown === undefined) return { action: 'bulk action', target: id };
-		const { action, list, total, service = 'all services', filter } = shown;
+		const filter = filterText(shown, (time) => time.toJSON());
 		return {
-			action: `${action} in bulk`,
-			target: `${total} of ${list} in ${service} that match ${JSON.stringify(filter)}`,
+			action: `${shown.action} in bulk`,
+			target: `${itemsText(shown, shown.total)} (filter: ${filter})`,
 		};
 	}
 
@@ -64,11 +67,11 @@ export class BulkActions implements AsyncDisposable {
 	prepare(id: string, proposal: BulkProposal, app: AdminConnection): boolean {
 		if (this.#entries.has(id)) return true;
 		if (!this.#makeRoom()) return false;
-		const counts = { total: 0, changed: 0, skipped: 0, stillFailed: 0 };
+		const counts = { total: 0, changed: 0, skipped: 0, stillFailed: 0, failedAgain: 0, examples: [] };
 		const shown: BulkAction = { ...proposal, ...counts, id, state: 'counting', problem: '' };
-		const entry: Entry = { shown, stop: new AbortController() };
+		const entry: Entry = { shown, app, stop: new AbortController() };
 		this.#entries.set(id, entry);
-		entry.idle = count(entry, app).catch((error: Error) => fail(entry, error));
+		entry.idle = count(entry).catch((error: Error) => fail(entry, error));
 		return true;
 	}
 
@@ -79,7 +82,7 @@ export class BulkActions implements AsyncDisposable {
 		if (entry === undefined || selection === undefined) {
 			return 'This bulk action is not ready, has begun already, or was replaced by newer ones.';
 		}
-		if (Object.keys(entry.shown.filter).length === 0 && !start.all) {
+		if (Object.keys(entry.shown.filter).every((name) => name === 'ignoreCase') && !start.all) {
 			return 'A bulk action without a filter needs `all: true`.';
 		}
 		entry.selection = undefined;
@@ -118,17 +121,21 @@ export class BulkActions implements AsyncDisposable {
 		const { action, target } = this.describe(id);
 		const end = { action: `${action}: ${state}`, target: `changed ${changed} of ${target}` };
 		await this.#audit.record({ ...end, commandId: `${id} end`, subject }, async () => undefined);
+		if (entry.shown.action === 'retry' && state === 'done') await recheck(entry, selection);
 	}
 
 	/** Forgets the oldest action that is not busy, if the limit is reached. */
 	#makeRoom(): boolean {
 		if (this.#entries.size < limits.bulkActions) return true;
 		const oldest = this.list().findLast(({ state }) => state !== 'counting' && state !== 'running');
-		return oldest !== undefined && this.#entries.delete(oldest.id);
+		if (oldest === undefined) return false;
+		this.#entries.get(oldest.id)?.stop.abort();
+		return this.#entries.delete(oldest.id);
 	}
 }
 
-async function count(entry: Entry, app: AdminConnection): Promise<void> {
+async function count(entry: Entry): Promise<void> {
+	const { app } = entry;
 	const { list, action, filter, service } = entry.shown;
 	// The operator API checks the action and the filter.
 	const client = {
@@ -144,6 +151,16 @@ async function count(entry: Entry, app: AdminConnection): Promise<void> {
 		total: selection.total,
 		problem: selection.isComplete ? '' : missing,
 	});
+}
+
+async function recheck(entry: Entry, selection: BulkSelection): Promise<void> {
+	const { signal } = entry.stop;
+	for (const waitMs of limits.recheckAfterMs) {
+		await sleep(waitMs, undefined, { signal }).catch(() => {});
+		if (signal.aborted) return;
+		// If the app does not respond, the last count stays.
+		update(entry, await failedAgain(entry.app, entry.shown, selection).catch(() => ({})));
+	}
 }
 
 function fail(entry: Entry, { message }: Error): void {

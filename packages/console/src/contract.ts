@@ -53,10 +53,42 @@ export type AuditEntry = z.infer<typeof AuditEntry>;
 const ofService = <Item extends z.ZodType>(item: Item) =>
 	item.and(z.object({ service: z.string(), shard: z.int().optional() }));
 
-/** A saga with its journal. Input and results are left out: they may be personal. */
+const WorkPlace = z.object({
+	service: name,
+	shard,
+	kind: z.enum(['event', 'job', 'saga', 'projection', 'connector']),
+	id: name,
+});
+
+/** Names a piece of work. */
+export type WorkPlace = z.infer<typeof WorkPlace>;
+
+const ShownInput = z.object({
+	json: z.string().optional().describe('With `(secret)` for the value of each secret field.'),
+	withheld: z.string().optional().describe('Why the caller does not get it.'),
+});
+
+/** The input of a job or a saga, or the data of an event. It is empty if the work has none. */
+export type ShownInput = z.infer<typeof ShownInput>;
+
+const WorkItem = WorkPlace.extend({
+	name: z.string(),
+	state: z.enum(['due', 'delayed', 'retrying', 'failed']),
+	attempts: z.int(),
+	error: z.string(),
+	nextAttemptAtMs: z.number().optional(),
+	traceId: z.string().optional(),
+	input: ShownInput,
+});
+
+/** A job, or other work whose last attempt has failed. */
+export type WorkItem = z.infer<typeof WorkItem>;
+
+/** A saga with its journal. The results of its steps are left out: they may be personal. */
 const SagaJournal = ofService(SagaSummary).and(
 	z.object({
 		traceId: z.string(),
+		input: ShownInput,
 		steps: z.array(z.object({ name: z.string(), state: z.string(), atMs: z.number() })).readonly(),
 	}),
 );
@@ -107,6 +139,8 @@ const BulkAction = BulkProposal.extend({
 	changed: z.int(),
 	skipped: z.int().describe('The number of items that no longer matched at their turn.'),
 	stillFailed: z.int(),
+	failedAgain: z.int().describe('The number of items that failed within 30 seconds after a retry.'),
+	examples: z.array(WorkPlace.extend({ id: z.string() })).describe('The first five of them.'),
 	problem: z.string().describe('Why it has failed, or why items may be missing; or empty.'),
 });
 
@@ -207,6 +241,11 @@ export const Console = contract('console', {
 			input: z.object({}),
 			output: z.object({ rows: z.array(BulkAction) }),
 		},
+		item: {
+			...get('item', 'Returns a job or other failed work. Only an operator gets its input.'),
+			input: WorkPlace,
+			output: z.object({ item: WorkItem.nullable(), unreachable: z.array(z.string()) }),
+		},
 		saga: {
 			...get('saga', 'Returns a saga with its journal, if a process has it.'),
 			input: z.object({ id: name, service: name.optional() }),
@@ -243,10 +282,7 @@ export const Console = contract('console', {
 	},
 	commands: {
 		decideWork: change('decide-work', 'Retries failed work now, or discards it.', {
-			service: name,
-			shard,
-			kind: z.enum(['event', 'job', 'saga', 'projection', 'connector']),
-			id: name,
+			...WorkPlace.shape,
 			action: z.enum(['retry', 'discard']),
 		}),
 		decideJob: change('decide-job', 'Runs a job again now, or deletes it.', {

@@ -6,6 +6,12 @@ export const limits = {
 	searchRows: 50,
 	/** The bulk actions that are kept. A new one replaces the oldest that is not busy. */
 	bulkActions: 8,
+	/** After a bulk retry, the console looks for new failures after each of these waits. */
+	recheckAfterMs: [1_000, 2_000, 4_000, 8_000, 15_000],
+	/** The pieces of failed work that it reads each time. Further ones do not count as failed again. */
+	recheckedRows: 10_000,
+	/** The items that a bulk retry names as failed again. */
+	bulkExamples: 5,
 	/** A process that takes longer to respond to a query counts as unreachable. */
 	questionMs: 2_000,
 	/** If a process takes longer to respond to a change, the outcome is unknown. */

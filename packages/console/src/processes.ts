@@ -11,6 +11,7 @@ import { z } from 'zod';
 const Description = z.object({
 	app: z.string().default(''),
 	services: z.array(z.string()).default([]),
+	aliases: z.array(z.string()).default([]),
 	url: z.string(),
 	token: z.string(),
 	processId: z.int(),

@@ -20,6 +20,7 @@ import { readFleet } from './fleet.ts';
 import { limits } from './limits.ts';
 import { connectTo, type LocalProcess } from './processes.ts';
 import { Lists, nowhere, readWork, search, withShard } from './work.ts';
+import { readItem, readSaga } from './work-item.ts';
 
 interface ConsoleParts {
 	readonly store: Store;
@@ -60,7 +61,7 @@ export function consoleService(parts: ConsoleParts): Service {
 			trace: async (input) => ({ trace: await store.trace(input) }),
 			session: (_, { principal }) => ({
 				subject: nameOf(principal),
-				role: principal?.scopes.includes('operator') ? 'operator' : 'viewer',
+				role: isOperator(principal) ? 'operator' : 'viewer',
 			}),
 			fleet: async () => readFleet(await connect()),
 			work: async () => readWork(await connect()),
@@ -73,13 +74,10 @@ export function consoleService(parts: ConsoleParts): Service {
 				return search((page) => list(filter, page), { service, cursor }, errors);
 			},
 			bulk: async () => ({ rows: bulk.list() }),
-			saga: async ({ id, service }) => {
-				const sagas = adminClient(SagasAdmin, await connect());
-				const [saga = null] = await new Lists().all('sagas', (page) =>
-					sagas.show({ id }, { ...page, service }),
-				);
-				return { saga };
-			},
+			item: async (place, { principal }) => readItem(await connect(), place, isOperator(principal)),
+			saga: async (wanted, { principal }) => ({
+				saga: await readSaga(await connect(), wanted, isOperator(principal)),
+			}),
 			mesh: async () => {
 				const [lists, client] = [new Lists(), adminClient(MeshAdmin, await connect())];
 				const [mesh = null] = await lists.all('the control plane', (page) =>
@@ -191,6 +189,10 @@ async function audited(
 	);
 	if (entry.outcome !== 'done') throw errors[entry.outcome](entry);
 	return entry;
+}
+
+function isOperator(principal: Principal | undefined): boolean {
+	return principal?.scopes.includes('operator') === true;
 }
 
 function nameOf(principal: Principal | undefined): string {

@@ -113,6 +113,7 @@ test('the pages about a whole fleet', { skip: noBrowser }, async (t) => {
 		}
 		await page.keyboard.type('gr');
 		await row(/^reports@1\/write .* 0 % → 100 %$/);
+		await page.getByRole('region', { name: 'Failed' }).getByText('Over the whole run').waitFor();
 		await check(tab, 'runs');
 
 		await page.keyboard.type('gt');

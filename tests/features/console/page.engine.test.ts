@@ -197,10 +197,43 @@ test('an operator finds sagas and jobs, and changes them in bulk', { skip }, asy
 	await sagas.getByText('terminated').nth(49).waitFor();
 	await check(tab, 'saga-finder');
 
+	await page.setViewportSize({ width: 1_280, height: 800 });
+	const discardAll = page.getByRole('button', { name: 'Discard all' });
+	await page.goto(`${app.url}/#/work?list=jobs&comand=greet`);
+	await page.getByText('The list ignores “comand”').waitFor();
+	await page.goto(`${app.url}/#/work?list=jobs&command=greet`);
+	await discardAll.waitFor();
+	await page.getByLabel('Created before').pressSequentially('01012020');
+	await page.getByText('The list ignores “Created before”').waitFor();
+	assert.equal(await discardAll.count(), 0);
+	await page.getByRole('row').nth(50).waitFor();
+	assert.ok(await page.locator('.scroller').last().evaluate((one) => one.scrollWidth <= one.clientWidth));
+	await tab.picture('console-unclear-filter');
+	await page.getByLabel('Created before').fill('2999-01-01T00:00');
+	await page.getByLabel('Error').fill('"G1');
+	await page.getByRole('button', { name: 'Retry all' }).click();
+	await dialog.getByRole('heading', { name: 'Retry 11 jobs?' }).waitFor();
+	await dialog.getByRole('button', { name: 'Retry' }).click();
+	const retried = page.getByRole('row', { name: '11 failed again' });
+	await retried.waitFor();
+	await tab.picture('console-failed-again');
+	await retried.getByRole('link').first().click();
+	await page.getByRole('region', { name: 'Input' }).getByText('"guest": "g1').waitFor();
+	await check(tab, 'job');
+	await page.getByRole('main').getByRole('link', { name: 'Trace' }).click();
+	await page.getByRole('link', { name: 'Saga' }).click();
+	await page.getByRole('region', { name: 'Input' }).getByText('"guest": "g1').waitFor();
+
+	await page.goto(`${app.url}/#/traces`);
+	await page.getByLabel('Slower than').fill('1.5s');
+	await page.getByLabel('Trace id').fill('AB');
+	await page.getByLabel('Error code').focus();
+	await page.waitForURL(/minMs=1500&traceId=ab/);
+
 	await page.goto(`${app.url}/#/work?list=jobs&command=greet`);
 	await page.getByLabel('Error').fill('"g1');
 	await page.getByLabel('Created since').fill('2020-01-01T00:00');
-	await page.getByRole('button', { name: 'Discard all' }).click();
+	await discardAll.click();
 	await dialog.getByRole('heading', { name: 'Discard 11 jobs?' }).waitFor();
 	await dialog.getByRole('button', { name: 'Discard' }).click();
 	await page.getByText('No job matches.').waitFor();

@@ -100,6 +100,7 @@ export async function troubledApp(changes: Partial<ConsoleOptions> = {}) {
 		api,
 		data,
 		directories,
+		telemetry: collector.feature,
 		plan: fleet.client(Trips).plan,
 	});
 }

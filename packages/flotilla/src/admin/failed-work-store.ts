@@ -1,6 +1,7 @@
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import type { FailedWork, WorkKind } from './failed-work.ts';
 import type { Listing, Pager } from './page.ts';
+import type { FailedWorkDetails } from './work-contract.ts';
 
 /** Selects failed work within a store. */
 export interface StoreFilter {
@@ -13,7 +14,7 @@ export interface StoreFilter {
 export interface FailedWorkStore {
 	/** A retry must not change the sort key of an item. */
 	list(filter: StoreFilter, page: Pager): Promise<Listing<FailedWork>>;
-	payload(id: string): Promise<unknown>;
+	details(id: string): Promise<Pick<FailedWorkDetails, 'payload' | 'traceId'>>;
 	/**
 	 * Makes work due now, resets its attempts, and wakes the instance that does it.
 	 *

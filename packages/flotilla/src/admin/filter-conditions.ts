@@ -2,6 +2,7 @@
 
 import { lastingAddress } from '../context/identity.ts';
 import { type Sql, sql } from '../database/statements/sql.ts';
+import type { QueueFilter } from './queue-filter.ts';
 
 /** Makes the condition of each field of a filter. The compiler checks that none is forgotten. */
 export type Conditions<Filter> = {
@@ -33,7 +34,8 @@ export function endsWith(column: Sql, suffix: string): Sql {
 	return sql`substr(${column}, length(${column}) - length(cast(${suffix} as text)) + 1) = ${suffix}`;
 }
 
-export function contains(column: Sql, part: string): Sql {
+export function contains(column: Sql, part: string, { ignoreCase }: Pick<QueueFilter, 'ignoreCase'>): Sql {
+	if (ignoreCase) return sql`replace(lower(${column}), lower(cast(${part} as text)), '') <> lower(${column})`;
 	return sql`replace(${column}, ${part}, '') <> ${column}`;
 }
 

@@ -13,6 +13,8 @@ export interface AdminEndpoint {
 	readonly token: Tokens;
 	/** Names the process in errors. Default: its URL. */
 	readonly name?: string | undefined;
+	/** Its instance name and the address of its transport. If it does not respond, it is not reported again under those. */
+	readonly aliases?: readonly string[] | undefined;
 	/** The services that run there, if they are known: they show which results are incomplete while it does not respond. */
 	readonly services?: readonly string[] | undefined;
 	/** Whether the process forwards requests to the rest of its app. Default: true. */
@@ -31,11 +33,13 @@ export interface LocalPort {
 	readonly services: readonly string[];
 	readonly url: string;
 	readonly token: string;
+	readonly aliases?: readonly string[] | undefined;
 }
 
 /** Makes endpoints for processes on this machine. Each is asked directly, so only one of each app needs to forward. */
 export function localEndpoints(ports: readonly LocalPort[]): readonly AdminEndpoint[] {
-	return ports.map(({ data, app, services, url, token }, index) => ({
+	return ports.map(({ data, app, services, url, token, aliases }, index) => ({
+		aliases,
 		services,
 		url,
 		token,
@@ -53,7 +57,7 @@ const WRONG_TOKEN_CODES = ['FLOTILLA_UNAUTHENTICATED', 'FLOTILLA_BODY_TOO_LARGE'
 /** @throws {FlotillaError} `FLOTILLA_CONFIGURATION`: the URL or the token is malformed. */
 export function httpRoute(endpoint: AdminEndpoint): NamedRoute {
 	const url = baseUrlOf(endpoint.url);
-	const { token, services = [], name = url, forward = true } = endpoint;
+	const { token, services = [], aliases = [], name = url, forward = true } = endpoint;
 	sendableTokens(token);
 	const post = async (path: string, request: { readonly timeoutMs: number }): Promise<string> => {
 		const timeoutMs = request.timeoutMs + (forward ? FORWARDING_MS : 0);
@@ -77,6 +81,7 @@ export function httpRoute(endpoint: AdminEndpoint): NamedRoute {
 	return {
 		name,
 		services,
+		aliases,
 		survey: async (request) => {
 			const asked = { ...request, forward: forward && request.forward };
 			return parseMessage(Survey, await post('survey', asked), 'FLOTILLA_OUTPUT_INVALID');

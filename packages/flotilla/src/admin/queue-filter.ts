@@ -7,6 +7,8 @@ export interface QueueFilter {
 	readonly command?: string | undefined;
 	/** A part of the last error, in the same case. For a saga also the whole code of its declared error. */
 	readonly error?: string | undefined;
+	/** Whether the part in `error` matches in any case. SQLite knows only the cases of ASCII letters. */
+	readonly ignoreCase?: boolean | undefined;
 	/** Created at this time or later, in whole milliseconds since 1970. */
 	readonly sinceMs?: number | undefined;
 	/** Created before this time. */
@@ -27,6 +29,7 @@ export const queueFilterFields: {
 	id: filterText,
 	command: filterText.describe('The address of a command, or only its name.'),
 	error: filterText.describe('A part of the last error.'),
+	ignoreCase: z.boolean().optional().describe('Whether the part of the error matches in any case.'),
 	sinceMs: z.int().optional().describe('Created at this time or later, in ms since 1970.'),
 	untilMs: z.int().optional().describe('Created before this time, in ms since 1970.'),
 };

@@ -216,6 +216,8 @@ export interface NamedRoute extends Route {
 	readonly name: string;
 	/** The services behind it, if they are known without asking. */
 	readonly services?: readonly string[];
+	/** The names by which other routes report its process. */
+	readonly aliases?: readonly string[];
 }
 
 /** Creates a route that only reports why it leads nowhere. */
@@ -232,9 +234,13 @@ export function combine(routes: readonly NamedRoute[]): Route {
 	return {
 		survey: async (request) => {
 			const surveys = await Promise.all(routes.map((route) => surveyThrough(route, request)));
+			const failures = surveys.flatMap((survey) => survey.failures);
+			const reported = routes
+				.filter(({ name }) => failures.some(({ process }) => process === name))
+				.flatMap(({ aliases = [] }) => aliases);
 			return {
 				processes: surveys.flatMap(({ processes }) => processes),
-				failures: surveys.flatMap(({ failures }) => failures),
+				failures: failures.filter(({ process = '' }) => !reported.includes(process)),
 			};
 		},
 		run: async ({ via: [name, ...via], ...request }) => {

@@ -1,3 +1,5 @@
+import type { Contract } from '../contract/contract.ts';
+import { secretNamesOf } from './secret-names.ts';
 import { type Administration, administerServices } from './administer.ts';
 import type { BulkBatch, BulkResult } from './bulk-contract.ts';
 import type { FailedWork, WorkKind } from './failed-work.ts';
@@ -15,8 +17,12 @@ import {
 /** The stores of one service. */
 type Stores = ReadonlyMap<WorkKind, FailedWorkStore>;
 
-/** Implements `WorkAdmin` on the stores of the features of this process. */
-export function administerWork(features: readonly FailedWorkStores[]): Administration {
+/**
+ * Implements `WorkAdmin` on the stores of the features of this process.
+ *
+ * @param contracts Those of the app.
+ */
+export function administerWork(features: readonly FailedWorkStores[], contracts: readonly Contract[]): Administration {
 	const services = new Map<string, Map<WorkKind, FailedWorkStore>>();
 	for (const { kind, stores } of features) {
 		for (const [service, store] of stores) {
@@ -28,6 +34,7 @@ export function administerWork(features: readonly FailedWorkStores[]): Administr
 			list: (filter, page) => listAll(stores, filter, page),
 			show: (wanted) => withWork(stores, wanted, detailsOf),
 			select: ({ filter: { kind, state } }, page) => stores.get(kind)?.list({ state }, page),
+			secrets: () => ({ fields: secretNamesOf(contracts) }),
 		},
 		commands: {
 			retry: (wanted) =>
@@ -79,7 +86,7 @@ async function withWork<T>(
 }
 
 async function detailsOf(store: FailedWorkStore, work: FailedWork): Promise<FailedWorkDetails> {
-	return { ...work, payload: await store.payload(work.id) };
+	return { ...work, ...(await store.details(work.id)) };
 }
 
 /** Retries the items of a batch that still match its filter. */

@@ -2,7 +2,7 @@ import { z } from 'zod';
 import { type BulkApply, type BulkSelect, bulkOperations } from './bulk-contract.ts';
 import { type AdminContract, type AdminOperation, adminContract } from './contract.ts';
 import type { FailedWork, WorkKind } from './failed-work.ts';
-import { objectOf, type SchemaOf } from './schemas.ts';
+import { NoInput, objectOf, type SchemaOf } from './schemas.ts';
 
 /** The kinds of work in the order of a list. Those that can be numerous come last. */
 export const workKinds: readonly WorkKind[] = ['projection', 'saga', 'event', 'connector', 'job'];
@@ -21,6 +21,8 @@ export type WorkId = Pick<FailedWork, 'kind' | 'id'>;
 export interface FailedWorkDetails extends FailedWork {
 	/** The input of a job or saga, the data of an event, or the `headers` and the first 1,024 bytes of the `body` of a message. */
 	readonly payload?: unknown;
+	/** The trace of the call that has made a job, a saga or an event. Its attempts are in it. */
+	readonly traceId?: string | undefined;
 }
 
 /** Selects the failed work of a bulk action. */
@@ -45,7 +47,7 @@ const fields = {
 /** The schema of a `FailedWork`. */
 export const FailedWorkSchema: SchemaOf<FailedWork> = objectOf<FailedWork>(fields);
 
-const Details = objectOf<FailedWorkDetails>({ ...fields, payload: z.unknown().optional() });
+const Details = objectOf<FailedWorkDetails>({ ...fields, payload: z.unknown().optional(), traceId: z.string().optional() });
 const WorkId = objectOf<WorkId>({ kind, id });
 const BulkFilter = objectOf<WorkBulkFilter>({ kind, state: state.optional() });
 const bulk = bulkOperations('pieces of failed work', ['retry'], BulkFilter);
@@ -63,6 +65,7 @@ export const WorkAdmin: AdminContract<{
 		list: AdminOperation<WorkFilter, FailedWork>;
 		show: AdminOperation<WorkId, FailedWorkDetails>;
 		select: BulkSelect<'retry', WorkBulkFilter>;
+		secrets: AdminOperation<NoInput, { readonly fields: readonly string[] }>;
 	};
 	commands: {
 		retry: AdminOperation<WorkId, FailedWork>;
@@ -83,6 +86,11 @@ export const WorkAdmin: AdminContract<{
 		},
 		show: { description: 'Show failed work with its payload.', input: WorkId, output: Details },
 		select: bulk.select,
+		secrets: {
+			description: 'List the names of the secret fields that a payload may have.',
+			input: NoInput,
+			output: objectOf<{ readonly fields: readonly string[] }>({ fields: z.array(z.string()) }),
+		},
 	},
 	commands: {
 		retry: {

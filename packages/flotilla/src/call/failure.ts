@@ -73,7 +73,7 @@ function handlerFailed(call: CallContext, thrown: unknown): FlotillaError {
 	const { address } = call.operation;
 	return new FlotillaError('FLOTILLA_HANDLER_FAILED', `${address} failed.`, {
 		effect: effectSoFar(call, thrown),
-		// A caller in another process gets the details, but not the cause.
+		// A caller in another process gets the details, but the cause only as a text.
 		details: { operation: address, ...(mustNotRepeat(thrown) && { mustNotRepeat: true }) },
 		cause: thrown,
 	});

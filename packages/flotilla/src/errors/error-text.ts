@@ -27,8 +27,20 @@ export function storableText(text: string): string {
 	return text.replaceAll('\0', '\ufffd').toWellFormed();
 }
 
+/** An error of another process. Its causes arrive only as a text, from which no code may draw conclusions. */
+export interface ReceivedError {
+	readonly causeText?: string;
+}
+
+/** The causes of an error as texts, the nearest first. */
+export function causeTexts(thrown: unknown): readonly string[] {
+	const chain = withCauses(thrown);
+	const received = chain.flatMap((one) => (one as ReceivedError | undefined)?.causeText ?? []);
+	return [...chain.slice(1).map(stringOf), ...received.map(stringOf)];
+}
+
 /** An error and its causes as one text that every database can hold: an error may quote anything. */
 export function errorText(thrown: unknown): string {
-	const text = withCauses(thrown).map(stringOf).join(' Caused by: ');
+	const text = [stringOf(thrown), ...causeTexts(thrown)].join(' Caused by: ');
 	return storableText(text.slice(0, errorLimits.storedLength));
 }

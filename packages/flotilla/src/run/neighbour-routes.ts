@@ -12,6 +12,7 @@ const Description = z.object({
 	token: z.string(),
 	processId: z.int(),
 	services: z.array(z.string()).default([]),
+	aliases: z.array(z.string()).default([]),
 });
 
 /**
@@ -36,8 +37,8 @@ export async function neighbourRoutes(
 async function routesTo(disk: Disk, directory: string): Promise<readonly NamedRoute[]> {
 	const text = await readWhole(disk, directory, descriptionFile);
 	if (text === undefined) return [];
-	const { url, token, processId, services } = Description.parse(JSON.parse(text));
+	const { url, token, processId, services, aliases } = Description.parse(JSON.parse(text));
 	// A killed process leaves its file behind.
 	if (!isRunning(processId)) return [];
-	return [httpRoute({ url, token, services, name: directory, forward: false })];
+	return [httpRoute({ url, token, services, aliases, name: directory, forward: false })];
 }

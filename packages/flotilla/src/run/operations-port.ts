@@ -50,8 +50,10 @@ export class OperationsPort {
 	readonly url: string;
 	readonly #server: HttpServer;
 	readonly #parts: OperationsPortParts;
+	readonly #token: string;
 
-	private constructor(server: HttpServer, parts: OperationsPortParts) {
+	private constructor(server: HttpServer, parts: OperationsPortParts, token: string) {
+		this.#token = token;
 		this.url = `http://${reachable(server.address)}`;
 		this.#server = server;
 		this.#parts = parts;
@@ -59,7 +61,7 @@ export class OperationsPort {
 
 	/** @throws {FlotillaError} `FLOTILLA_ADDRESS_IN_USE`, `FLOTILLA_ADDRESS_UNAVAILABLE`, or one of the disk. */
 	static async open(at: Address, parts: OperationsPortParts): Promise<OperationsPort> {
-		const { crypto, disk } = parts.host;
+		const { crypto } = parts.host;
 		const token = Buffer.from(crypto.randomBytes(32)).toString('base64url');
 		const server = await serveHttp(
 			at,
@@ -68,23 +70,24 @@ export class OperationsPort {
 				hasToken(head, token, parts) ? runLimits.adminBodyLength : runLimits.operationsBodyLength,
 			parts.tls,
 		);
-		const port = new OperationsPort(server, parts);
+		const port = new OperationsPort(server, parts, token);
 		try {
-			const description = {
-				format: 1,
-				app: parts.app,
-				services: parts.services,
-				url: port.url,
-				processId: thisProcess().id,
-				token,
-			};
-			const text = `${JSON.stringify(description)}\n`;
-			await writeWhole(disk, parts.directory, descriptionFile, text, 0o600);
+			await port.describe([]);
 		} catch (error) {
 			server.close();
 			throw error;
 		}
 		return port;
+	}
+
+	/** Writes the description. @param aliases The names under which other processes know this one. */
+	async describe(aliases: readonly string[]): Promise<void> {
+		const { app, services, host, directory } = this.#parts;
+		const { url } = this;
+		const processId = thisProcess().id;
+		const description = { format: 1, app, services, aliases, url, processId, token: this.#token };
+		const text = `${JSON.stringify(description)}\n`;
+		await writeWhole(host.disk, directory, descriptionFile, text, 0o600);
 	}
 
 	async close(): Promise<void> {

@@ -260,8 +260,11 @@ export class RunningFleet implements Fleet {
 		for (const feature of this.#features) await feature.load?.();
 		for (const feature of this.#features) await feature.start?.();
 		await this.#peers.listen();
-		const { address } = this.#peers;
-		if (address !== undefined) await this.#registry?.enter(address);
+		const { instance, address } = this.#peers;
+		if (address !== undefined) {
+			if (this.#operations) await this.#operations.describe([instance, `${address.host}:${address.port}`]);
+			await this.#registry?.enter(address);
+		}
 		this.#ready = Promise.all(this.#features.map((feature) => feature.ready?.()));
 		this.#ready.then(
 			() => {

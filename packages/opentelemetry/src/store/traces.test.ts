@@ -149,3 +149,12 @@ test('a large trace shows each new span, but its row is rewritten only now and t
 	kept.write([{ trace: 1, id: 2_002, parent: 1, failed: true }]);
 	assert.deepEqual(await kept.found({ failed: true }), [1]);
 });
+
+test('a trace has the outcome of a rejected step of its saga, and has not failed', async () => {
+	using kept = new TestStore();
+	const step = { kind: 'internal', attributes: { 'flotilla.saga.id': '17' } } as const;
+	kept.write([{ trace: 1 }, { trace: 1, id: 2, parent: 1, ...step, outcome: 'declined' }]);
+	assert.partialDeepStrictEqual((await kept.ask('traces')).rows, [
+		{ outcome: 'declined', failed: false },
+	]);
+});

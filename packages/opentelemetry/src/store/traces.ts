@@ -166,6 +166,8 @@ function summaryOf(traceId: string, byId: ReadonlyMap<string, StoredSpan>): Trac
 		spans.find(({ parentId = '' }) => !byId.has(parentId)) ??
 		(spans[0] as StoredSpan);
 	const failure = spans.find(({ failed }) => failed);
+	// A request that begins a saga succeeds before the saga is rejected.
+	const rejection = [root, ...spans.filter(({ attributes }) => 'flotilla.saga.id' in attributes)].find(({ outcome }) => outcome !== 'ok');
 	return {
 		traceId,
 		name: root.name,
@@ -175,7 +177,7 @@ function summaryOf(traceId: string, byId: ReadonlyMap<string, StoredSpan>): Trac
 		spanCount: spans.length,
 		services: [...new Set(spans.map(({ service }) => service))].slice(0, limits.resultRows),
 		failed: failure !== undefined,
-		outcome: (failure ?? root).outcome,
+		outcome: (failure ?? rejection ?? root).outcome,
 	};
 }
 

@@ -26,6 +26,7 @@ export interface OperationsPort {
 	readonly services: readonly string[];
 	readonly url: string;
 	readonly token: string;
+	readonly aliases?: readonly string[] | undefined;
 }
 
 /** The options that select a running app, and the format of the output. */
@@ -125,7 +126,7 @@ export function findOperationsPorts(data: string | undefined): readonly Operatio
 export function readPort(data: string): OperationsPort | undefined {
 	try {
 		const text = readOwn(data, 'operations.json');
-		const { app, services, url, token, processId } = JSON.parse(text) as Readonly<
+		const { app, services, aliases, url, token, processId } = JSON.parse(text) as Readonly<
 			Record<string, unknown>
 		>;
 		if (typeof url !== 'string' || typeof token !== 'string') return undefined;
@@ -134,6 +135,7 @@ export function readPort(data: string): OperationsPort | undefined {
 			data,
 			app: String(app),
 			services: Array.isArray(services) ? services : [],
+			aliases: Array.isArray(aliases) ? aliases : [],
 			url,
 			token,
 		};

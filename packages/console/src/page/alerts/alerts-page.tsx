@@ -16,6 +16,13 @@ const metricsOf = ({ service, operation }: Slo) => (
 const exampleOf = ({ traceId }: Alert) =>
 	traceId && <a href={linkTo('traces', { id: traceId })}>See a trace</a>;
 
+const reachedOf = ({ reached, calls, badCalls = 0 }: Alert) => (
+	<>
+		{percent(reached)}
+		{calls !== undefined && <div class="quiet">{count(badCalls)} of {count(calls)} failed or late</div>}
+	</>
+);
+
 /** The SLOs that are missed now. */
 export function OpenAlerts() {
 	const open = useQuery('alerts', {}).value?.rows.filter(({ untilMs }) => untilMs === undefined);
@@ -62,13 +69,13 @@ export function AlertsPage() {
 											`${time(sinceMs)}, for ${duration(untilMs - sinceMs)}`,
 									],
 									['SLO', promised],
-									['Reached', ({ reached }) => percent(reached)],
+									['Reached', reachedOf],
 									[
 										'Follows',
 										({ follows }) =>
 											follows && (
 												<>
-													<Badge tone="warn">{follows.kind}</Badge> {follows.text}
+													<Badge tone="warn">{follows.kind}</Badge> <span class="wrapped">{follows.text}</span>
 												</>
 											),
 									],
@@ -95,7 +102,7 @@ function Slos() {
 						keyOf={({ service, operation }) => `${service} ${operation}`}
 						empty={
 							<>
-								No operation has an SLO. Add one in its contract:{' '}
+								No running service has an SLO. Add one in its contract:{' '}
 								<code>{'slo: { latencyMs: 300, target: 0.99 }'}</code>
 							</>
 						}
@@ -106,7 +113,7 @@ function Slos() {
 							[
 								'Reached',
 								({ calls, reached, target }) =>
-									calls > 0 && (
+									calls === 0 ? <span class="quiet">no calls</span> : (
 										<>
 											{percent(reached)}
 											<Meter share={reached} tone={reached < target ? 'bad' : 'good'} />

@@ -1,38 +1,46 @@
 import type { CallStats } from '@flotilla/opentelemetry/queries';
 import { useQuery } from '../state/api.ts';
 import { parameters } from '../state/location.ts';
-import { colourAt, FAILURE_COLOUR } from '../view/colours.ts';
+import { colourAt, colourOf, FAILURE_COLOUR } from '../view/colours.ts';
 import { Loaded } from '../view/elements.tsx';
-import { duration, percent, rate } from '../view/format.ts';
+import { counted, duration, percent, rate } from '../view/format.ts';
 import { failedShare } from '../view/table.tsx';
 import { Chart, type Timeline } from './chart.tsx';
 
-/** Rate, errors and duration of the chosen operations. */
+/** Rate, errors and duration of the chosen operations, or else of the requests to the app. */
 export function CallCharts({ timeline }: { readonly timeline: Timeline }) {
 	const { service, operation } = parameters.value;
 	return (
 		<Loaded from={useQuery('history', { service, operation }, { inRange: true })}>
-			{({ stepMs, points }) => {
+			{({ stepMs, points, total, failing }) => {
+				const noun = service || operation ? 'call' : 'request';
 				const line = (label: string, colour: string, metric: (point: CallStats) => number) => ({
 					label,
 					colour,
 					points: points.map((point) => ({ timeMs: point.timeMs, value: metric(point) })),
 				});
+				const ofServices = failing.map((one) => ({
+					label: `calls to ${one.service}`,
+					colour: colourOf(one.service),
+					points: one.points.map((point) => ({ timeMs: point.timeMs, value: failedShare(point) })),
+				}));
 				const axes = { ...timeline, stepMs };
 				return (
 					<div class="charts">
 						<Chart
 							title="Rate"
+ note={counted(total.calls, noun)}
 							{...axes}
 							format={rate}
 							missing={0}
-							series={[line('calls', colourAt(0), (point) => point.perSecond)]}
+							series={[line(`${noun}s`, colourAt(0), (point) => point.perSecond)]}
 						/>
 						<Chart
 							title="Errors"
+ note={`${counted(total.failed, noun)} failed`}
 							{...axes}
 							format={percent}
-							series={[line('failed', FAILURE_COLOUR, failedShare)]}
+							series={[line(`${noun}s`, FAILURE_COLOUR, failedShare), ...ofServices]}
 						/>
 						<Chart
 							title="Duration"

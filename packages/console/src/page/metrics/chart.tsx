@@ -29,8 +29,13 @@ export function useTimeline(): Timeline {
 	};
 }
 
-/** Lines over time. The legend has the values at the cursor, else the last ones. Dragging chooses a time range. */
-export function Chart({ title, ...shown }: Omit<Drawing, 'onCursor'> & { readonly title: string }) {
+interface ChartProps extends Omit<Drawing, 'onCursor'> {
+	readonly title: string;
+	readonly note?: string;
+}
+
+/** Lines over time. The legend has the values at the cursor, else the overall or last ones. Dragging chooses a time range. */
+export function Chart({ title, note, ...shown }: ChartProps) {
 	const { series, marks, format, formatTime } = shown;
 	const [cursor, onCursor] = useState<number>();
 	const element = useRef<HTMLDivElement>(null);
@@ -59,7 +64,7 @@ export function Chart({ title, ...shown }: Omit<Drawing, 'onCursor'> & { readonl
 	return (
 		<Card
 			title={title}
-			note={columns[0].length === 0 ? 'No data' : cursorMs !== undefined && formatTime(cursorMs)}
+			note={columns[0].length === 0 ? 'No data' : cursorMs === undefined ? note : formatTime(cursorMs)}
 		>
 			<div
 				ref={element}
@@ -68,10 +73,10 @@ export function Chart({ title, ...shown }: Omit<Drawing, 'onCursor'> & { readonl
 				aria-label={`${title} over time${faults.join('')}`}
 			/>
 			<ul class="legend">
-				{series.map(({ label, colour }, place) => {
+				{series.map(({ label, colour, overall }, place) => {
 					const values = columns[place + 1] ?? [];
 					const value =
-						cursor === undefined ? values.findLast((one) => one !== null) : values[cursor];
+						cursor === undefined ? (overall ?? values.findLast((one) => one !== null)) : values[cursor];
 					return (
 						<li key={place}>
 							<Dot colour={colour} />

@@ -57,7 +57,7 @@ function Operations() {
 	return (
 		<Card
 			title="Operations"
-			note="The metrics count every call, including those whose trace is not kept"
+			note="Every call counts as its caller saw it, also if its trace is not kept"
 		>
 			<Loaded
 				from={useQuery(

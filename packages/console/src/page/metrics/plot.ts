@@ -4,6 +4,8 @@ import uPlot from 'uplot';
 export interface Series {
 	readonly label: string;
 	readonly colour: string;
+	/** The value over the whole time. The legend shows it instead of the last one. */
+	readonly overall?: number | undefined;
 	readonly points: readonly { readonly timeMs: number; readonly value: number }[];
 }
 
@@ -25,6 +27,7 @@ export interface Drawing {
 export const HEIGHT_PX = 168;
 const FONT = 'Inter, system-ui, sans-serif';
 const GRID = { stroke: 'rgb(128 140 155 / 16%)', width: 1 };
+const LABEL_LINES = 6;
 const FAULT_BAND = 'rgb(235 160 30 / 18%)';
 
 /** The times of all steps from the first point on, and the values of each series at them. */
@@ -103,7 +106,7 @@ export function createPlot(element: HTMLElement, drawing: () => Drawing): uPlot 
 	return new uPlot(options, columnsOf(drawing()), element);
 }
 
-/** Draws a band for each fault and a line for each deploy, with the names that have room. */
+/** Draws a band for each fault and a line for each deploy, with their names. A name that has no room moves down a line. */
 function drawMarks(plot: uPlot, marks: readonly Mark[], ink: string): void {
 	const { ctx, bbox } = plot;
 	const xOf = (timeMs: number): number =>
@@ -114,22 +117,21 @@ function drawMarks(plot: uPlot, marks: readonly Mark[], ink: string): void {
 		textAlign: 'left',
 		textBaseline: 'bottom',
 	});
-	let freeFrom = 0;
+	const freeFrom = Array<number>(LABEL_LINES).fill(0);
 	const sorted = marks.toSorted((a, b) => a.fromMs - b.fromMs);
-	for (const [place, { kind, text, fromMs, toMs }] of sorted.entries()) {
+	for (const { kind, text, fromMs, toMs } of sorted) {
 		const [left, isFault] = [xOf(fromMs), kind === 'fault'];
 		if (!isFault && left === bbox.left) continue;
 		ctx.fillStyle = isFault ? FAULT_BAND : ink;
 		ctx.fillRect(left, bbox.top, isFault ? Math.max(3, xOf(toMs) - left) : 1, bbox.height);
-		const next = sorted[place + 1];
-		const fits = !next || left + ctx.measureText(text).width + 6 < xOf(next.fromMs);
-		const label = isFault ? (fits ? text : text.replace(/ .*/, '')) : kind;
+		const label = isFault ? text : kind;
 		const { width } = ctx.measureText(label);
 		const x = Math.min(left, ctx.canvas.width - width);
-		if (x < freeFrom) continue;
+		const line = freeFrom.findIndex((free) => free <= x);
+		if (line === -1) continue;
 		ctx.fillStyle = ink;
-		ctx.fillText(label, x, bbox.top - 2);
-		freeFrom = x + width + 6;
+		ctx.fillText(label, x, bbox.top + (13 * line - 2) * uPlot.pxRatio);
+		freeFrom[line] = x + width + 6;
 	}
 	ctx.restore();
 }

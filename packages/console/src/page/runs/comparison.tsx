@@ -39,7 +39,7 @@ export function Comparison(runs: Pair<Run>) {
 	return (
 		<>
 			<h2 class="chapter">
-				{parameters.value.operation ?? 'All operations'}, from the start of each run
+				{parameters.value.operation ?? 'All requests'}, from the start of each run
 			</h2>
 			<RunCharts {...runs} />
 			<Card title="Operations of both runs" note="before → after">
@@ -111,9 +111,11 @@ function RunCharts({ before, after }: Pair<Run>) {
 					key={title}
 					{...axes}
 					title={title}
+					note="Over the whole run"
 					format={format}
-					series={runs.map(({ label, points }, place) => ({
+					series={runs.map(({ label, points, total }, place) => ({
 						label,
+						overall: total && total.calls > 0 ? of(total) : undefined,
 						colour: colourAt(place === 0 ? 1 : 2),
 						points: points.map((point) => ({ timeMs: point.timeMs, value: of(point) })),
 					}))}
@@ -126,13 +128,14 @@ function RunCharts({ before, after }: Pair<Run>) {
 /** The history and the faults of a run, with times from the step in which it started. */
 function useRun(label: string, { id, firstMs, lastMs }: Run) {
 	const { service, operation } = parameters.value;
-	const { stepMs = 10_000, points = [] } =
+	const { stepMs = 10_000, points = [], total } =
 		useQuery('history', { run: id, service, operation }).value ?? {};
 	const marks = useQuery('marks', { fromMs: firstMs }).value?.rows ?? [];
 	const zeroMs = firstMs - (firstMs % stepMs);
 	return {
 		label,
 		stepMs,
+		total,
 		points: points.map((point) => ({ ...point, timeMs: point.timeMs - zeroMs })),
 		faults: marks
 			.filter(({ kind, fromMs }) => kind === 'fault' && fromMs <= lastMs)

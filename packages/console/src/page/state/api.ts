@@ -1,8 +1,9 @@
 // Takes only the types of the contract: the server has checked each result, and a trace may have 10,000 spans.
-import { signal } from '@preact/signals';
+import { computed, signal } from '@preact/signals';
 import type { InputOf, OutputOf } from 'flotilla/client';
 import { useEffect, useState } from 'preact/hooks';
 import type { Console } from '../../contract.ts';
+import { heard, lostSinceMs, watchConnection } from './connection.ts';
 import { parameters, queryString } from './location.ts';
 import { keep, recall } from './preferences.ts';
 import { isLive, timeRange } from './time.ts';
@@ -32,6 +33,7 @@ export const token = signal(recall('sessionStorage', TOKEN_NAME) ?? '');
 export const isLockedOut = signal(false);
 /** Only disables buttons: the server checks the role. */
 export const isReadOnly = signal(false);
+export const cannotChange = computed(() => isReadOnly.value || lostSinceMs.value !== undefined);
 const changesMade = signal(0);
 
 export function signIn(given: string): void {
@@ -46,14 +48,22 @@ async function request(target: string, init: RequestInit): Promise<unknown> {
 		...(token.value && { authorization: `Bearer ${token.value}` }),
 	};
 	const response = await fetch(`api/v1/${target}`, { ...init, headers }).catch(() => {
-		throw new Error('The collector does not respond.');
+		throw new Error('The console does not respond.');
 	});
-	if (response.ok) return response.json();
+	if (response.ok) {
+		const result = await response.json();
+		heard();
+		return result;
+	}
 	if (response.status === 401 || response.status === 403) isLockedOut.value = true;
 	const problem = await response.json().catch(() => ({}));
 	throw new Error(
 		problem.data?.reason ?? problem.detail ?? `The response has status ${response.status}.`,
 	);
+}
+
+export function watchConsole(): () => void {
+	return watchConnection((signal) => request('session', { signal }));
 }
 
 /** Makes an idempotency key. `randomUUID` is missing without HTTPS. */

@@ -1,4 +1,4 @@
-import type { Trace } from '@flotilla/opentelemetry/queries';
+import type { Span, Trace } from '@flotilla/opentelemetry/queries';
 import { useMemo, useState } from 'preact/hooks';
 import { LogLines } from '../logs/log-lines.tsx';
 import { useQuery } from '../state/api.ts';
@@ -18,6 +18,8 @@ import { Waterfall } from './waterfall.tsx';
 
 /** A trace grows while its deliveries arrive. Loading a larger one again would interrupt scrolling. */
 const REFRESHED_SPANS = 500;
+const SAGA_ID = 'flotilla.saga.id';
+const SAGAS_SHOWN = 3;
 
 export function TraceView({ traceId }: { readonly traceId: string }) {
 	const loading = useQuery(
@@ -112,6 +114,9 @@ function Summary({
 			)}
 		</>
 	);
+	const steps = trace.spans.filter(({ attributes }) => SAGA_ID in attributes);
+	const sagas = new Map(steps.map((step) => [String(step.attributes[SAGA_ID]), step.service]));
+	const rejected = steps.find(({ outcome, failed }) => outcome !== 'ok' && !failed);
 	const error =
 		logs.find(({ fields }) => 'stack' in fields)?.fields.stack ?? span.attributes['error.message'];
 	return (
@@ -122,6 +127,11 @@ function Summary({
 				<a class="button" href={linkTo('logs', { traceId })}>
 					Logs of this trace
 				</a>
+				{[...sagas].slice(0, SAGAS_SHOWN).map(([id, service]) => (
+					<a key={id} class="button" title={id} href={linkTo('work', { id, service })}>
+						{sagas.size > 1 ? `Saga …${id.slice(-8)}` : 'Saga'}
+					</a>
+				))}
 			</div>
 			<Facts
 				look="tiles"
@@ -143,6 +153,11 @@ function Summary({
 					{span.startMs > startMs + durationMs ? ', after the response.' : ' on the critical path.'}
 				</Notice>
 			)}
+			{rejected && (
+				<Notice tone="warn">
+					The <b>{rejected.name}</b> of a saga was rejected: {rejected.outcome}.
+				</Notice>
+			)}
 			{clockSkewMs !== 0 && (
 				<Notice tone="warn">
 					The clocks of these processes differ by up to {duration(Math.abs(clockSkewMs))}. Spans are
@@ -158,12 +173,18 @@ function Summary({
 	);
 }
 
+/** The operation under which a span counts: a call under its callee. Other spans have only their service. */
+function countedAs({ kind, name, service, peer }: Span) {
+	if (kind === 'server' || kind === 'consumer') return { service, operation: name };
+	return name.startsWith(`${peer}@`) ? { service: peer, operation: name } : { service };
+}
+
 function SpanDetails({ node, zeroMs }: { readonly node: SpanNode; readonly zeroMs: number }) {
 	const { span, parent, logs } = node;
 	const { service, name: operation } = span;
 	const { 'error.message': error, ...attributes } = span.attributes;
 	return (
-		<Card title="Span" note={<a href={linkTo('metrics', { service, operation })}>Metrics</a>}>
+		<Card title="Span" note={<a href={linkTo('metrics', countedAs(span))}>Metrics</a>}>
 			<div class="padded">
 				<h3>{operation}</h3>
 				<div>

@@ -7,6 +7,7 @@ import { linkTo, linkWith, parameters } from '../state/location.ts';
 import { Card, Loaded, Meter, ServiceName } from '../view/elements.tsx';
 import { Choice, Search } from '../view/filters.tsx';
 import { count, duration, exactTime } from '../view/format.ts';
+import { milliseconds, traceIdStart } from '../view/readings.ts';
 import { Pager, Table } from '../view/table.tsx';
 import { Outcome, TraceView } from './trace-view.tsx';
 
@@ -14,7 +15,7 @@ const SERVICES_SHOWN = 4;
 
 export function TracesPage() {
 	const { id } = parameters.value;
-	return id ? <TraceView key={id} traceId={id} /> : <TraceSearch />;
+	return id ? <TraceView key={id} traceId={id.toLowerCase()} /> : <TraceSearch />;
 }
 
 function TraceSearch() {
@@ -37,8 +38,8 @@ function TraceSearch() {
 						['false', 'Not failed'],
 					]}
 				/>
-				<Search name="traceId" label="Trace id" hint="or its beginning" />
-				<Search name="minMs" label="Slower than" hint="milliseconds" />
+				<Search name="traceId" label="Trace id" hint="or its beginning" reading={traceIdStart} />
+				<Search name="minMs" label="Slower than" hint="250ms, 1s" reading={milliseconds} />
 				<Search name="outcome" label="Error code" hint="notFound" />
 			</search>
 			{!to && !traceId && <Overview />}

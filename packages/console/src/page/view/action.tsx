@@ -2,7 +2,7 @@ import { signal } from '@preact/signals';
 import type { InputOf } from 'flotilla/client';
 import type { ComponentChildren } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { type Commands, isReadOnly, newKey, send } from '../state/api.ts';
+import { type Commands, cannotChange, newKey, send } from '../state/api.ts';
 import { Notice } from './elements.tsx';
 
 interface Proposal {
@@ -28,7 +28,7 @@ export function Action<Name extends keyof Commands>(
 		proposed.value = proposal;
 	};
 	return (
-		<button type="button" disabled={isReadOnly.value} onClick={propose}>
+		<button type="button" disabled={cannotChange.value} onClick={propose}>
 			{proposal.label}
 		</button>
 	);
@@ -84,7 +84,7 @@ export function Dialog({ label, question, isHarmful, onConfirm, onClose, childre
 				<button
 					type="button"
 					class={isHarmful ? 'primary bad' : 'primary'}
-					disabled={state.isBusy || onConfirm === undefined}
+					disabled={state.isBusy || cannotChange.value || onConfirm === undefined}
 					onClick={confirm}
 				>
 					{label}

@@ -1,5 +1,6 @@
 import type { ComponentChildren } from 'preact';
 import type { Loading } from '../state/api.ts';
+import { lostSinceMs } from '../state/connection.ts';
 import { colourOf } from './colours.ts';
 
 export type Tone = 'good' | 'bad' | 'warn' | 'plain';
@@ -34,7 +35,7 @@ export function Loaded<Value>({
 }) {
 	return (
 		<>
-			{error && <Notice tone="bad">{error}</Notice>}
+			{error && lostSinceMs.value === undefined && <Notice tone="bad">{error}</Notice>}
 			{value !== undefined
 				? children(value)
 				: !error && (

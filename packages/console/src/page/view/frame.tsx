@@ -1,5 +1,6 @@
 import { useEffect, useErrorBoundary, useLayoutEffect, useRef } from 'preact/hooks';
-import { isLockedOut, token, useQuery } from '../state/api.ts';
+import { isLockedOut, token, useQuery, watchConsole } from '../state/api.ts';
+import { lostSinceMs } from '../state/connection.ts';
 import { change, linkTo, pageName, parameters } from '../state/location.ts';
 import { toggleColourScheme } from '../state/preferences.ts';
 import { isLive, setClock, timeRange, USUAL_MINUTES } from '../state/time.ts';
@@ -23,6 +24,7 @@ function SignedIn() {
 	const status = useQuery('status', {}, { everyMs: 10_000 }).value;
 	const heading = useRef<HTMLHeadingElement>(null);
 	useLayoutEffect(listenForShortcuts, []);
+	useEffect(watchConsole, []);
 	useEffect(() => status && setClock(status.nowMs), [status]);
 	useLayoutEffect(() => {
 		document.title = `${page.title} · Flotilla console`;
@@ -38,16 +40,7 @@ function SignedIn() {
 						{page.title}
 					</h1>
 					{page.hasRange && !id && <RangeChoice />}
-					<button
-						type="button"
-						class="live"
-						onClick={() => {
-							isLive.value = !isLive.value;
-						}}
-					>
-						<span class={isLive.value ? 'dot good' : 'dot plain'} />
-						{isLive.value ? 'Live' : 'Paused'}
-					</button>
+					<Liveness />
 					<button
 						type="button"
 						aria-label="Switch between light and dark"
@@ -57,6 +50,13 @@ function SignedIn() {
 					</button>
 					{token.value && <Session />}
 				</header>
+				{lostSinceMs.value !== undefined && (
+					<Notice tone="bad">
+						<b>The console does not respond.</b> This page shows the state of{' '}
+						{time(lostSinceMs.value)}, and keeps trying. If the console has stopped, so have its bulk
+						actions. After a restart it may have another address, which its command prints.
+					</Notice>
+				)}
 				{status?.warnings.map((warning) => (
 					<Notice key={warning} tone="warn">
 						{warning}
@@ -66,6 +66,20 @@ function SignedIn() {
 				<Confirmation />
 			</main>
 		</div>
+	);
+}
+
+function Liveness() {
+	const toggle = (): void => {
+		isLive.value = !isLive.value;
+	};
+	const usual = isLive.value ? ['good', 'Live'] : ['plain', 'Paused'];
+	const [tone, text] = lostSinceMs.value === undefined ? usual : ['bad', 'Offline'];
+	return (
+		<button type="button" class="live" onClick={toggle}>
+			<span class={`dot ${tone}`} />
+			{text}
+		</button>
 	);
 }
 

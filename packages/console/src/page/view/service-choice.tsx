@@ -5,5 +5,5 @@ import { Choice } from './filters.tsx';
 export function ServiceChoice() {
 	const nodes = useQuery('map', {}, { inRange: true, everyMs: 10_000 }).value?.nodes ?? [];
 	const names = nodes.filter(({ kind }) => kind !== 'database').map(({ name }) => name);
-	return <Choice name="service" label="Service" options={names.sort()} />;
+	return <Choice name="service" label="Service" options={names.sort()} clears="operation" />;
 }

@@ -91,7 +91,7 @@ export function Pager({ next }: { readonly next: string | undefined }) {
 	);
 }
 
-export const failedShare = ({ failed, calls }: CallStats): number =>
+export const failedShare = ({ failed, calls }: Pick<CallStats, 'failed' | 'calls'>): number =>
 	calls === 0 ? 0 : failed / calls;
 
 export const statsColumns: readonly Column<CallStats>[] = [

@@ -1,10 +1,13 @@
 import { signal } from '@preact/signals';
 import { useEffect, useState } from 'preact/hooks';
+import { filterText, itemsText } from '../../bulk-text.ts';
+import { lostSinceMs } from '../state/connection.ts';
+import { pageOf } from './decisions.tsx';
 import type { BulkAction, BulkProposal } from '../../contract.ts';
-import { isReadOnly, newKey, send, useQuery } from '../state/api.ts';
+import { cannotChange, newKey, send, useQuery } from '../state/api.ts';
 import { Action, Dialog } from '../view/action.tsx';
 import { Badge, Card, ErrorText, Meter, Notice, type Tone } from '../view/elements.tsx';
-import { count, counted, duration } from '../view/format.ts';
+import { count, duration } from '../view/format.ts';
 import { Table } from '../view/table.tsx';
 
 const ACTIONS: Readonly<Record<BulkProposal['action'], { verb: string; effect: string }>> = {
@@ -17,12 +20,6 @@ const ACTIONS: Readonly<Record<BulkProposal['action'], { verb: string; effect: s
 	},
 };
 
-const NOUNS = {
-	sagas: ['saga', 'sagas'],
-	jobs: ['job', 'jobs'],
-	work: ['piece of failed work', 'pieces of failed work'],
-} as const;
-
 /** The states of the actions that have begun. */
 const TONES: Readonly<Partial<Record<BulkAction['state'], Tone>>> = {
 	running: 'plain',
@@ -34,8 +31,7 @@ const TONES: Readonly<Partial<Record<BulkAction['state'], Tone>>> = {
 /** Lives outside of its card, so that a refreshed list cannot change the question. */
 const proposed = signal<BulkProposal | undefined>(undefined);
 
-const itemsOf = ({ list }: BulkProposal, total: number): string =>
-	counted(total, NOUNS[list][0], NOUNS[list][1]);
+const filterOf = (proposal: BulkProposal): string => filterText(proposal, (time) => time.toLocaleString());
 
 /** A button that changes all items that match a filter. It first says how many they are. */
 export function BulkButton({ label, ...proposal }: BulkProposal & { readonly label?: string }) {
@@ -43,7 +39,7 @@ export function BulkButton({ label, ...proposal }: BulkProposal & { readonly lab
 		proposed.value = proposal;
 	};
 	return (
-		<button type="button" disabled={isReadOnly.value} onClick={propose}>
+		<button type="button" disabled={cannotChange.value} onClick={propose}>
 			{label ?? `${ACTIONS[proposal.action].verb} all`}…
 		</button>
 	);
@@ -62,9 +58,9 @@ export function BulkActions() {
 						rows={begun}
 						keyOf={({ id }) => id}
 						columns={[
-							['Action', (row) => `${ACTIONS[row.action].verb} ${itemsOf(row, row.total)}`],
-							['Filter', filterText],
-							['State', ({ state }) => <Badge tone={TONES[state] ?? 'plain'}>{state}</Badge>],
+							['Action', (row) => `${ACTIONS[row.action].verb} ${itemsText(row, row.total)}`],
+							['Filter', (row) => <span class="wrapped">{filterOf(row)}</span>],
+							['State', stateOf],
 							['Progress', progressOf],
 							['Actions', stopButton],
 						]}
@@ -75,22 +71,30 @@ export function BulkActions() {
 	);
 }
 
-function filterText({ service, filter }: BulkProposal): string {
-	const parts = Object.entries({ ...(service && { service }), ...filter }).map(([name, value]) =>
-		name.endsWith('Ms')
-			? `${name.slice(0, -2)} ${new Date(Number(value)).toLocaleString()}`
-			: `${name} ${value}`,
-	);
-	return parts.join(', ') || 'none';
+function stateOf({ state, failedAgain, stillFailed }: BulkAction) {
+	if (state === 'running' && lostSinceMs.value !== undefined) return <Badge tone="warn">unknown</Badge>;
+	const isSpoiled = state === 'done' && failedAgain + stillFailed > 0;
+	return <Badge tone={isSpoiled ? 'warn' : (TONES[state] ?? 'plain')}>{state}</Badge>;
 }
 
-function progressOf({ total, changed, skipped, stillFailed, problem }: BulkAction) {
+function progressOf(action: BulkAction) {
+	const { total, changed, skipped, stillFailed, failedAgain, examples, problem } = action;
 	return (
 		<>
 			{count(changed)} changed
 			{skipped > 0 && `, ${count(skipped)} no longer matched`}
 			{stillFailed > 0 && `, ${count(stillFailed)} still failed`}
 			<Meter share={(changed + skipped + stillFailed) / total} />
+			{failedAgain > 0 && (
+				<div class="error-text">
+					{count(failedAgain)} failed again{failedAgain > examples.length && ', among them'}:
+					{examples.map((one) => (
+						<div key={pageOf(one)}>
+							<a href={pageOf(one)}>{one.id}</a>
+						</div>
+					))}
+				</div>
+			)}
 			{problem && <ErrorText text={problem} />}
 		</>
 	);
@@ -136,7 +140,7 @@ function BulkQuestion({ proposal }: { readonly proposal: BulkProposal }) {
 		send('startBulk', { id: action?.id, perSecond, all, confirm: true }, key);
 	return (
 		<Dialog
-			question={`${verb} ${action ? itemsOf(proposal, total) : NOUNS[proposal.list][1]}?`}
+			question={`${verb} ${itemsText(proposal, action?.total)}?`}
 			label={verb}
 			isHarmful={proposal.action !== 'retry'}
 			onConfirm={total > 0 && isPaced && (all || !isUnfiltered) ? start : undefined}
@@ -144,7 +148,7 @@ function BulkQuestion({ proposal }: { readonly proposal: BulkProposal }) {
 				proposed.value = undefined;
 			}}
 		>
-			<p>Filter: {filterText(proposal)}.</p>
+			<p>Filter: {filterOf(proposal)}.</p>
 			{error && <Notice tone="bad">{error}</Notice>}
 			{!action && !error && <p aria-busy="true">Counting…</p>}
 			{action?.problem && <Notice tone="warn">{action.problem}</Notice>}

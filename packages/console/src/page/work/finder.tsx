@@ -3,7 +3,7 @@ import type { BulkProposal } from '../../contract.ts';
 import { useQuery } from '../state/api.ts';
 import { parameters } from '../state/location.ts';
 import { Card, Loaded, Notice } from '../view/elements.tsx';
-import { Choice, Moment, Search } from '../view/filters.tsx';
+import { Choice, Moment, Search, unclearFilters } from '../view/filters.tsx';
 import { ServiceChoice } from '../view/service-choice.tsx';
 import { Pager } from '../view/table.tsx';
 import { BulkButton } from './bulk.tsx';
@@ -14,13 +14,14 @@ import { SAGA_TONES, SagaTable } from './sagas.tsx';
 export function SagaFinder() {
 	const { service, cursor } = parameters.value;
 	const filter = filterOf({ idPrefix: parameters.value.idPrefix });
+	const unclear = unclearOf(['idPrefix']);
 	const loading = useQuery('sagas', { ...filter, service, cursor }, { isList: true });
 	return (
 		<>
 			<Filters states={Object.keys(SAGA_TONES)}>
 				<Search name="idPrefix" label="Id or key" hint="or its beginning" />
 			</Filters>
-			<Card title="Sagas" note={buttons('sagas', ['retry', 'compensate', 'terminate'], filter)}>
+			<Card title="Sagas" note={unclear ?? buttons('sagas', ['retry', 'compensate', 'terminate'], filter)}>
 				<Loaded from={loading}>
 					{({ rows, ...page }) => (
 						<Page {...page}>
@@ -37,6 +38,7 @@ export function SagaFinder() {
 export function JobFinder() {
 	const { service, cursor, job, key } = parameters.value;
 	const filter = filterOf({ id: job, key });
+	const unclear = unclearOf(['job', 'key']);
 	const loading = useQuery('jobs', { ...filter, service, cursor }, { isList: true });
 	return (
 		<>
@@ -44,7 +46,7 @@ export function JobFinder() {
 				<Search name="job" label="Id" hint="the whole id" />
 				<Search name="key" label="Key" hint="the whole key" />
 			</Filters>
-			<Card title="Jobs" note={buttons('jobs', ['retry', 'discard'], filter)}>
+			<Card title="Jobs" note={unclear ?? buttons('jobs', ['retry', 'discard'], filter)}>
 				<Loaded from={loading}>
 					{({ rows, ...page }) => (
 						<Page {...page}>
@@ -61,11 +63,22 @@ export function JobFinder() {
 function filterOf(own: Readonly<Record<string, string | undefined>>): BulkProposal['filter'] {
 	const { command, state, error, sinceMs, untilMs } = parameters.value;
 	const given = Object.entries({ ...own, command, state, error, sinceMs, untilMs });
-	return Object.fromEntries(
-		given.flatMap(([name, text]) =>
-			text ? [[name, name.endsWith('Ms') ? Number(text) : text]] : [],
-		),
+	const filled = given.flatMap(([name, text]) =>
+		text ? [[name, name.endsWith('Ms') ? Number(text) : text]] : [],
 	);
+	return { ...Object.fromEntries(filled), ...(error && { ignoreCase: true }) };
+}
+
+const SHARED_FILTERS = ['service', 'command', 'state', 'error', 'sinceMs', 'untilMs'];
+const OF_THE_PAGE = ['list', 'cursor', 'minutes', 'fromMs', 'toMs'];
+
+/** Takes the place of the bulk actions while a filter is not applied, because they would change too much. */
+function unclearOf(own: readonly string[]) {
+	const known = [...own, ...SHARED_FILTERS, ...OF_THE_PAGE];
+	const unknown = Object.keys(parameters.value).filter((name) => !known.includes(name));
+	const names = [...unclearFilters.value, ...unknown].map((name) => `“${name}”`).join(' and ');
+	if (names === '') return undefined;
+	return <span class="ink bad">The list ignores {names}. Correct that to act on all matches.</span>;
 }
 
 function Filters(props: {

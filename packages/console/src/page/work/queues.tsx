@@ -1,8 +1,8 @@
 import type { Result } from '../state/api.ts';
 import { linkTo } from '../state/location.ts';
 import { nowMs } from '../state/time.ts';
-import { Action } from '../view/action.tsx';
-import { Badge, Card, ErrorText, Named, ServiceName } from '../view/elements.tsx';
+import { Decisions, Subject } from './decisions.tsx';
+import { Badge, Card, ServiceName } from '../view/elements.tsx';
 import { count, duration } from '../view/format.ts';
 import { type Column, Table } from '../view/table.tsx';
 
@@ -17,12 +17,10 @@ export const JOB_TONES = {
 	failed: 'bad',
 } as const;
 
-export const failureColumns: readonly Column<{
-	readonly attempts: number;
-	readonly error: string;
-}>[] = [
-	['Failures', ({ attempts }) => attempts, ({ attempts }) => attempts],
-	['Last error', ({ error }) => <ErrorText text={error} />],
+export const failuresColumn: Column<{ readonly attempts: number }> = [
+	'Failures',
+	({ attempts }) => attempts,
+	({ attempts }) => attempts,
 ];
 
 export function Readers({ readers }: Work) {
@@ -64,6 +62,15 @@ function progressOf({ startedAtMs, progress }: Work['jobs'][number]): string {
 	return [...running, ...(progress === undefined ? [] : [progress.slice(0, 80)])].join(': ');
 }
 
+function subjectOf(job: Work['jobs'][number]) {
+	const remarks = [job.key && `key ${job.key}`, progressOf(job)].filter(Boolean).join(' · ');
+	return (
+		<Subject {...job} kind="job" name={job.command}>
+			{remarks && <div class="quiet">{remarks}</div>}
+		</Subject>
+	);
+}
+
 export function Jobs({ jobs }: Work) {
 	return (
 		<Card title="Jobs" note={<a href={linkTo('work', { list: 'jobs' })}>Find jobs</a>}>
@@ -79,36 +86,12 @@ interface JobTableProps {
 }
 
 export function JobTable(table: JobTableProps) {
-	const actions = ({ service, shard, id, command, state }: Work['jobs'][number]) => (
-		<div class="actions">
-			{state !== 'due' && (
-				<Action
-					label="Retry"
-					question={`Run ${command} now?`}
-					effect={`The job ${id} runs without further waiting.`}
-					command="decideJob"
-					input={{ service, shard, id, action: 'retry' }}
-				/>
-			)}
-			{!id.startsWith('every/') && (
-				<Action
-					label="Discard"
-					isHarmful
-					question={`Discard ${command}?`}
-					effect={`The job ${id} will never run again.`}
-					command="decideJob"
-					input={{ service, shard, id, action: 'discard' }}
-				/>
-			)}
-		</div>
-	);
 	return (
 		<Table
 			{...table}
 			keyOf={({ service, shard, id }) => `${service} ${shard} ${id}`}
 			columns={[
-				['Command and id', ({ command, id }) => <Named id={id}>{command}</Named>],
-				['Key', ({ key }) => key],
+				['Command, id and last error', subjectOf],
 				['From', ({ service, shard }) => <ServiceName name={service} shard={shard} />],
 				[
 					'State',
@@ -118,10 +101,9 @@ export function JobTable(table: JobTableProps) {
 						</Badge>
 					),
 				],
-				['Progress', progressOf],
 				['Age', ({ sentAtMs }) => duration(nowMs() - sentAtMs), ({ sentAtMs }) => -sentAtMs],
-				...failureColumns,
-				['Actions', actions],
+				failuresColumn,
+				['Actions', (job) => <Decisions {...job} kind="job" name={job.command} />],
 			]}
 		/>
 	);

@@ -10,14 +10,15 @@ import {
 	ErrorText,
 	Facts,
 	Loaded,
-	Named,
 	Notice,
 	type Tone,
 } from '../view/elements.tsx';
 import { duration, exactTime, time } from '../view/format.ts';
 import { Table } from '../view/table.tsx';
+import { Subject } from './decisions.tsx';
+import { InputCard } from './item.tsx';
 import { Lanes, type Stretch } from './lanes.tsx';
-import { FIRST_ROWS, failureColumns, type Work } from './queues.tsx';
+import { FIRST_ROWS, failuresColumn, type Work } from './queues.tsx';
 
 type Saga = Work['sagas'][number];
 type Journal = NonNullable<Result<'saga'>['saga']>;
@@ -45,15 +46,13 @@ const STEP_TONES: Readonly<Record<string, Tone>> = {
 const lastedMs = (saga: Saga): number =>
 	(saga.isOpen ? nowMs() : saga.changedAtMs) - saga.beganAtMs;
 
-const stateOf = ({ state, reason }: Saga) => (
-	<Badge tone={SAGA_TONES[state]}>{state === 'rejected' ? `${state}: ${reason}` : state}</Badge>
+const reasonOf = ({ reason, stepError }: Saga) => (stepError && stepError !== reason ? `${reason}, after ${stepError}` : reason);
+
+const stateOf = (saga: Saga) => (
+	<Badge tone={SAGA_TONES[saga.state]}>{saga.state === 'rejected' ? `rejected: ${reasonOf(saga)}` : saga.state}</Badge>
 );
 
-const nameOf = ({ service, id, command }: Saga) => (
-	<Named id={id}>
-		<a href={linkTo('work', { id, service })}>{command || 'Not begun'}</a>
-	</Named>
-);
+const nameOf = (saga: Saga) => <Subject {...saga} kind="saga" name={saga.command || 'Not begun'} />;
 
 export function SagaList({ sagas }: Work) {
 	const note = (
@@ -76,11 +75,11 @@ export function SagaTable(table: { readonly rows: readonly Saga[]; readonly firs
 			keyOf={({ service, id }) => `${service} ${id}`}
 			empty="No saga matches."
 			columns={[
-				['Command and id', nameOf],
+				['Command, id and last error', nameOf],
 				['State', stateOf],
 				['Began', ({ beganAtMs }) => time(beganAtMs)],
 				['Duration', (saga) => duration(lastedMs(saga)), lastedMs],
-				...failureColumns,
+				failuresColumn,
 			]}
 		/>
 	);
@@ -162,7 +161,7 @@ function WholeSaga(saga: Journal) {
 					<b>
 						{state === 'rejected' ? 'It ended with the declared error' : 'It does not complete:'}
 					</b>{' '}
-					{saga.reason}
+					{reasonOf(saga)}
 				</Notice>
 			)}
 			{isFailing && (
@@ -187,6 +186,7 @@ function WholeSaga(saga: Journal) {
 					<Lanes stretches={attemptCount.length > 0 ? attemptCount : entriesOf(saga)} />
 				</Card>
 			)}
+			<InputCard {...saga.input} />
 			<Card title="Journal">
 				<Table
 					rows={steps}

@@ -7,6 +7,7 @@ import { BulkActions } from './bulk.tsx';
 import { Locks, Transactions } from './coordination.tsx';
 import { FailedWork } from './failed-work.tsx';
 import { JobFinder, SagaFinder } from './finder.tsx';
+import { ItemView } from './item.tsx';
 import { Jobs, Readers } from './queues.tsx';
 import { SagaList, SagaView } from './sagas.tsx';
 
@@ -19,7 +20,8 @@ const FINDERS = new Map([
 ]);
 
 export function WorkPage() {
-	const { id, service, list = '' } = parameters.value;
+	const { id, service, shard, kind, list = '' } = parameters.value;
+	if (id && kind) return <ItemView {...{ kind, id, service, shard }} />;
 	if (id) return <SagaView id={id} service={service} />;
 	const View = FINDERS.get(list) ?? Overview;
 	return (

@@ -19,16 +19,16 @@ export function failedMessages(
 				page.select(session, { from, orderBy: ['entry', 'place'] }, described),
 			);
 		},
-		payload: async (id) => {
+		details: async (id) => {
 			const { rows } = await inbox.database.snapshot((session) =>
 				session.query(sql`
 					select head, substr(body, 1, 1024) as body from feed_rejected where place = ${id}`),
 			);
 			const [row] = rows;
-			if (row === undefined) return undefined;
+			if (row === undefined) return {};
 			// SQLite has null for a part of an empty body.
 			const body = row.body === null ? '' : new TextDecoder().decode(row.body as Uint8Array);
-			return { headers: JSON.parse(String(row.head)).headers, body };
+			return { payload: { headers: JSON.parse(String(row.head)).headers, body } };
 		},
 		retry: async (ids) =>
 			(await inbox.retry(ids)).map(

@@ -26,7 +26,7 @@ export function failedProjections(
 					);
 				return page.slice(wanted, (work) => [work.id]);
 			},
-			payload: async () => undefined,
+			details: async () => ({}),
 			retry: async (ids) => {
 				for (const generation of await failed())
 					if (ids.includes(failedProjectionId(generation))) await store.retry(generation);

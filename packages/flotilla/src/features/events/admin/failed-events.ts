@@ -4,6 +4,7 @@ import {
 	readQueue,
 } from '../../../admin/administered-queue.ts';
 import { type FailedWorkStores, failedWorkStores } from '../../../admin/failed-work-store.ts';
+import { readOrigin } from '../../../context/origin.ts';
 import {
 	discardEvent,
 	findFailed,
@@ -16,11 +17,13 @@ import {
 export function failedEvents(logs: ReadonlyMap<string, AdministeredQueue>): FailedWorkStores {
 	return failedWorkStores('event', logs, (log) => ({
 		list: (filter, page) => readQueue(log, (session) => listFailed(session, filter, page)),
-		payload: async (id) => {
+		details: async (id) => {
 			const found = await readQueue(log, async (session) =>
 				findFailed(session, await subscribedKey(session, id)),
 			);
-			return found && JSON.parse(found.event.data);
+			if (found === undefined) return {};
+			const { data, context } = found.event;
+			return { payload: JSON.parse(data), traceId: readOrigin(context).trace?.traceId };
 		},
 		retry: async (ids) => {
 			await changeQueue(log, (session) => retryFailed(session, ids));

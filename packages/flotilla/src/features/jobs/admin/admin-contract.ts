@@ -35,6 +35,8 @@ export interface JobSummary {
 export interface JobDetails extends JobSummary {
 	readonly input?: unknown;
 	readonly principal?: Principal | undefined;
+	/** The trace of the call that has enqueued it. Its attempts are in it. */
+	readonly traceId?: string | undefined;
 }
 
 /** Selects jobs. */
@@ -84,6 +86,7 @@ const JobDetails = objectOf<JobDetails>({
 	...summary,
 	input: z.unknown().optional(),
 	principal: PrincipalSchema.optional(),
+	traceId: z.string().optional(),
 });
 
 /** The admin operations behind `flotilla jobs`. */

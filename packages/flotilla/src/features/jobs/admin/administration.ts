@@ -42,8 +42,10 @@ export function failedJobs(queues: ReadonlyMap<string, AdministeredQueue>): Fail
 	return failedWorkStores('job', queues, (queue) => ({
 		list: (filter, page) =>
 			readQueue(queue, (session, now) => listFailed(session, now, filter, page)),
-		payload: async (id) =>
-			(await readQueue(queue, (session, now) => findJob(session, id, now)))?.input,
+		details: async (id) => {
+			const job = await readQueue(queue, (session, now) => findJob(session, id, now));
+			return { payload: job?.input, traceId: job?.traceId };
+		},
 		retry: async (ids) => {
 			await changeQueue(queue, (session, now) => retryJobs(session, ids, now));
 			return [];

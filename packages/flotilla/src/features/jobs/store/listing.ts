@@ -8,6 +8,7 @@ import {
 	whether,
 } from '../../../admin/filter-conditions.ts';
 import type { Listing, Pager } from '../../../admin/page.ts';
+import { readOrigin } from '../../../context/origin.ts';
 import { isOfAnyTenant } from '../../../database/migrations/tenant-ids.ts';
 import { list, type Sql, sql } from '../../../database/statements/sql.ts';
 import type { SqlRow, SqlSession } from '../../../host/database.ts';
@@ -25,7 +26,8 @@ export function matches(filter: JobFilter, now: Sql): Sql {
 		command: isCommand,
 		state: (state) =>
 			sql`${shownState(now)} = ${state} ${state === 'failed' || state === 'retrying' ? sql`and ${isFailing}` : sql``}`,
-		error: (text) => contains(sql`error`, text),
+		error: (text) => contains(sql`error`, text, filter),
+		ignoreCase: () => sql`1 = 1`,
 		sinceMs: (ms) => sql`sent_at_ms >= ${ms}`,
 		untilMs: (ms) => sql`sent_at_ms < ${ms}`,
 		failing: whether(isFailing),
@@ -84,6 +86,7 @@ export async function findJob(
 			...described(row),
 			input: row.input === '' ? undefined : JSON.parse(String(row.input)),
 			principal: JSON.parse(String(row.context)).principal,
+			traceId: readOrigin(String(row.context)).trace?.traceId,
 		}
 	);
 }

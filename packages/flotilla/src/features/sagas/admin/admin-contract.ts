@@ -36,6 +36,8 @@ export interface SagaSummary {
 	readonly state: (typeof sagaStates)[number];
 	/** Why it does not complete: the code of its declared error, or a sentence. */
 	readonly reason?: string | undefined;
+	/** If it is `rejected`: the code of the declared error of its last rejected step, unless its journal is encrypted. */
+	readonly stepError?: string | undefined;
 	/** False once it has ended. */
 	readonly isOpen: boolean;
 	/** When it resumes by itself; 0 if at once. Absent while it runs or waits without a timeout, and once it has failed or ended. */
@@ -104,6 +106,7 @@ const summary = {
 	command: z.string(),
 	state: z.enum(sagaStates),
 	reason: z.string().optional(),
+	stepError: z.string().optional(),
 	isOpen: z.boolean(),
 	wakeAtMs: z.number().optional(),
 	attempts: z.int(),

@@ -57,7 +57,10 @@ export function administerSagas(queues: ReadonlyMap<string, AdministeredSagas>):
 export function failedSagas(queues: ReadonlyMap<string, AdministeredQueue>): FailedWorkStores {
 	return failedWorkStores('saga', queues, (queue) => ({
 		list: (filter, page) => readQueue(queue, (session) => listFailed(session, filter, page)),
-		payload: async (id) => (await readQueue(queue, (session) => findSaga(session, id)))?.input,
+		details: async (id) => {
+			const saga = await readQueue(queue, (session) => findSaga(session, id));
+			return { payload: saga?.input, traceId: saga?.traceId || undefined };
+		},
 		retry: async (ids) => {
 			await changeQueue(queue, (session) => retrySagas(session, ids));
 			return [];

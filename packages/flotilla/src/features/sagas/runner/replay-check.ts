@@ -22,7 +22,7 @@ export type ReplayVerdict =
 			readonly problem: string;
 	  };
 
-export interface ReplayCheckParts extends Omit<SagaCallsParts, 'spans'> {
+export interface ReplayCheckParts extends Omit<SagaCallsParts, 'spans' | 'telemetry'> {
 	/** The commands of the version, by lasting address. */
 	readonly commands: ReadonlyMap<string, SagaCommand>;
 	readonly attempts: Attempts;

@@ -9,6 +9,7 @@ import { InFlight } from '../../../host/in-flight.ts';
 import type { Limits } from '../../../limits.ts';
 import type { StoredCommands } from '../../../service/stored-commands.ts';
 import type { SpanRing } from '../../../telemetry/spans.ts';
+import type { Telemetry } from '../../../telemetry/telemetry.ts';
 import type { UnitOfWork } from '../../../work/unit-of-work.ts';
 import { sagaLimits } from '../limits.ts';
 import { decryptedEntries, encryptedChanges } from '../model/encrypted-journal.ts';
@@ -44,6 +45,7 @@ export interface SagaRunnerParts {
 	readonly host: Host;
 	readonly log: Logger;
 	readonly spans: SpanRing;
+	readonly telemetry: Telemetry;
 	readonly limits: Limits;
 }
 

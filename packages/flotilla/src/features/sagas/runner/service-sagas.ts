@@ -129,6 +129,7 @@ export class ServiceSagas {
 			calls,
 			needed: new StoredCommands(parts.app, Object.values(service.needs)),
 			spans: telemetry.spans,
+			telemetry,
 			released,
 			onStreamed,
 			drained: () => this.#results.leave(),

@@ -18,6 +18,7 @@ import type { StreamingStep } from '../../../service/saga.ts';
 import { type ServedVersions, servedVersionsOf } from '../../../service/served-versions.ts';
 import type { AnyHandler, AnyImplementation, Service } from '../../../service/service.ts';
 import type { SpanRing } from '../../../telemetry/spans.ts';
+import type { Telemetry } from '../../../telemetry/telemetry.ts';
 import { recordOfError, recordOfResult } from '../../../work/command-record.ts';
 import { currentInput } from '../model/current-input.ts';
 import type { SagaResponse } from '../model/response.ts';
@@ -53,6 +54,8 @@ export interface SagaCallsParts {
 	readonly host: Host;
 	readonly log: Logger;
 	readonly spans: Pick<SpanRing, 'add'>;
+	/** Absent in a dry run. */
+	readonly telemetry?: Telemetry;
 	readonly limits: Limits;
 }
 
@@ -136,7 +139,7 @@ export class SagaCalls {
 		if (reason !== undefined) throw reason;
 		const call = this.#callOf(part);
 		this.#partCalls.set(part, call);
-		const { host, spans } = this.#parts;
+		const { host, spans, telemetry } = this.#parts;
 		const startMs = host.clock.monotonicMs();
 		const ended = (failure?: { readonly error: unknown }): void => {
 			call.command?.end(failure && effectOfFailed(call));
@@ -145,6 +148,11 @@ export class SagaCalls {
 					`${this.#saga.operation} in step '${partNameOf(part)}'`,
 					failure.error,
 				);
+			}
+			if (isDeclaredError(failure?.error)) {
+				const { id, operation: name } = this.#saga;
+				const fields = { service: call.service, id, name, step: partNameOf(part), outcome: failure.error.code };
+				telemetry?.log('info', 'a step of a saga was rejected', fields, call.trace);
 			}
 			const endMs = host.clock.monotonicMs();
 			spans.add(

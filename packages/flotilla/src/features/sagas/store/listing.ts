@@ -38,25 +38,30 @@ const indexedConditions: Readonly<Record<string, Sql>> = {
 	expected: sql`state = 'expected'`,
 };
 
-const conditions: Conditions<SagaFilter> = {
+const conditionsOf = (filter: SagaFilter): Conditions<SagaFilter> => ({
 	id: (id) => sql`id = ${id}`,
 	idPrefix: (prefix) => startsWith(sql`id`, prefix),
 	command: isCommand,
 	state: (state) => sql`${shownState} = ${state} and ${indexedConditions[state] ?? sql`1 = 1`}`,
-	error: (text) => sql`${contains(sql`error`, text)}
+	error: (text) => sql`${contains(sql`error`, text, filter)}
 		or ${startsWith(sql`outcome`, `{"code":${JSON.stringify(text)}`)}`,
+	ignoreCase: () => sql`1 = 1`,
 	sinceMs: (ms) => sql`began_at_ms >= ${ms}`,
 	untilMs: (ms) => sql`began_at_ms < ${ms}`,
 	open: whether(isOpen),
 	failing: whether(isFailing),
-};
+});
 
 /** The query for the sagas that a bulk action would change. */
 export function selectAllowing(action: SagaAction, filter: SagaFilter): Sql {
 	return sql`
 		select id, began_at_ms as created_at_ms from flotilla_sagas
-		where ${allows[action]} and ${conditionOf(filter, conditions)}`;
+		where ${allows[action]} and ${conditionOf(filter, conditionsOf(filter))}`;
 }
+
+const stepRejection = sql`case when ${shownState} = 'rejected' then (
+	select steps.value from flotilla_saga_steps as steps where steps.saga = flotilla_sagas.id and steps.state = 'rejected'
+	order by steps.number desc limit 1) end as step_rejection`;
 
 const columns = sql`id, operation, version, state, ${shownState} as shown, outcome, failed_attempts, error,
 	worker, wake_at_ms, began_at_ms, changed_at_ms, context`;
@@ -69,8 +74,8 @@ export function listSagas(
 	// SQLite does not search an index of an expression for the pair of a cursor.
 	const [newest] = page.after ?? [];
 	const from = sql`
-		select ${columns}, -began_at_ms as newest from flotilla_sagas
-		where ${conditionOf(filter, conditions)} ${typeof newest === 'number' ? sql`and -began_at_ms >= ${newest}` : sql``}`;
+		select ${columns}, ${stepRejection}, -began_at_ms as newest from flotilla_sagas
+		where ${conditionOf(filter, conditionsOf(filter))} ${typeof newest === 'number' ? sql`and -began_at_ms >= ${newest}` : sql``}`;
 	return page.select(session, { from, orderBy: ['newest', 'id'] }, described);
 }
 
@@ -115,7 +120,7 @@ export function listFailed(
 
 export async function findSaga(session: SqlSession, id: string): Promise<SagaDetails | undefined> {
 	const { rows } = await session.query(sql`
-		select ${columns}, input from flotilla_sagas where id = ${id}`);
+		select ${columns}, ${stepRejection}, input from flotilla_sagas where id = ${id}`);
 	const steps = await session.query(sql`
 		select * from flotilla_saga_steps where saga = ${id} order by number, step`);
 	const [row] = rows;
@@ -152,6 +157,7 @@ function described(row: SqlRow): SagaSummary {
 		command: commandOfRow(row),
 		state: row.shown as SagaSummary['state'],
 		reason: reasonOf(String(row.outcome)),
+		stepError: (shownResult(String(row.step_rejection ?? '')) as { code?: string } | undefined)?.code,
 		isOpen: row.state !== 'ended',
 		wakeAtMs: wakeTimeOf(row),
 		attempts: Number(row.failed_attempts),

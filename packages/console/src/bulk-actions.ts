@@ -13,8 +13,8 @@ import {
 } from 'flotilla/admin';
 import type { AuditLog } from './audit-log.ts';
 import { filterText, itemsText } from './bulk-text.ts';
-import { failedAgain } from './failed-again.ts';
 import type { BulkAction, BulkProposal } from './contract.ts';
+import { failedAgain } from './failed-again.ts';
 import { limits } from './limits.ts';
 
 interface Entry {
@@ -67,7 +67,14 @@ export class BulkActions implements AsyncDisposable {
 	prepare(id: string, proposal: BulkProposal, app: AdminConnection): boolean {
 		if (this.#entries.has(id)) return true;
 		if (!this.#makeRoom()) return false;
-		const counts = { total: 0, changed: 0, skipped: 0, stillFailed: 0, failedAgain: 0, examples: [] };
+		const counts = {
+			total: 0,
+			changed: 0,
+			skipped: 0,
+			stillFailed: 0,
+			failedAgain: 0,
+			examples: [],
+		};
 		const shown: BulkAction = { ...proposal, ...counts, id, state: 'counting', problem: '' };
 		const entry: Entry = { shown, app, stop: new AbortController() };
 		this.#entries.set(id, entry);

@@ -21,7 +21,8 @@ export async function failedAgain(
 		const page = await adminClient(WorkAdmin, app).list({ kind }, options);
 		for (const { service, shard, kind, id, state, nextAttemptAtMs } of page.items) {
 			const hasFailed = state === 'failed' || nextAttemptAtMs !== undefined;
-			if (hasFailed && retried.has(`${service} ${shard} ${id}`)) found.push({ service, shard, kind, id });
+			if (hasFailed && retried.has(`${service} ${shard} ${id}`))
+				found.push({ service, shard, kind, id });
 		}
 		if (!page.hasMore) break;
 		read += Math.max(1, page.items.length);

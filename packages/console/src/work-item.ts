@@ -20,18 +20,27 @@ export async function readItem(
 	const lists = new Lists();
 	const at = (page: AdminCallOptions) => ({ ...page, service, shard });
 	const readJob = async () => {
-		const [job] = await lists.all(service, (page) => adminClient(JobsAdmin, app).show({ id }, at(page)));
+		const [job] = await lists.all(service, (page) =>
+			adminClient(JobsAdmin, app).show({ id }, at(page)),
+		);
 		if (job === undefined) return undefined;
 		const nextAttemptAtMs = job.state === 'failed' ? undefined : job.dueAtMs;
 		return { ...job, name: job.command, payload: job.input, nextAttemptAtMs };
 	};
 	const readOther = async () =>
-		(await lists.all(service, (page) => adminClient(WorkAdmin, app).show({ kind, id }, at(page))))[0];
+		(
+			await lists.all(service, (page) => adminClient(WorkAdmin, app).show({ kind, id }, at(page)))
+		)[0];
 	const found = await (kind === 'job' ? readJob() : readOther());
 	const unreachable = [...lists.unreachable];
 	if (found === undefined) return { item: null, unreachable };
 	const { name, state, attempts, error, nextAttemptAtMs, traceId, payload } = found;
-	const input = await shownInput(app, { service, payload, isOperator, isRaw: kind === 'connector' });
+	const input = await shownInput(app, {
+		service,
+		payload,
+		isOperator,
+		isRaw: kind === 'connector',
+	});
 	const item = { service, shard: found.shard, kind, id, name, state, attempts, error };
 	return { item: { ...item, nextAttemptAtMs, traceId, input }, unreachable };
 }
@@ -69,11 +78,14 @@ async function shownInput(
 		adminClient(WorkAdmin, app).secrets({}, { ...page, service }),
 	);
 	if (responses.length === 0) {
-		return { withheld: `${service} does not say which fields are secret. Use \`flotilla work show\`.` };
+		return {
+			withheld: `${service} does not say which fields are secret. Use \`flotilla work show\`.`,
+		};
 	}
 	const secrets = responses.flatMap(({ fields }) => fields);
 	const hide = (name: string, value: unknown): unknown => {
-		const hasSecret = isRaw && typeof value === 'string' && secrets.some((one) => value.includes(one));
+		const hasSecret =
+			isRaw && typeof value === 'string' && secrets.some((one) => value.includes(one));
 		return hasSecret || secrets.includes(name) ? HIDDEN : value;
 	};
 	return { json: JSON.stringify(payload, hide, 2) };

@@ -95,7 +95,9 @@ export const TraceSummary = z.object({
 	spanCount: z.int(),
 	services: z.array(z.string()),
 	failed: z.boolean().describe('Whether any span failed.'),
-	outcome: z.string().describe('That of the first span that failed, else of a rejected root or step of a saga.'),
+	outcome: z
+		.string()
+		.describe('That of the first span that failed, else of a rejected root or step of a saga.'),
 });
 export type TraceSummary = z.infer<typeof TraceSummary>;
 

@@ -27,7 +27,7 @@ const Keys = contract('keys', {
 });
 const Accounts = contract('accounts', {
 	version: 1,
-	commands: { open: {}, pay: { errors: { notPaid: z.object({}) } } },
+	commands: { open: {}, greet: {}, pay: { errors: { notPaid: z.object({}) } } },
 });
 
 const mailer = service(Mailer, { migrations: [] }, () => ({
@@ -39,20 +39,26 @@ const mailer = service(Mailer, { migrations: [] }, () => ({
 const keys = service(Keys, { migrations: [] }, () => ({
 	commands: { issue: () => ({ apiKey: 'k' }) },
 }));
-const accounts = service(Accounts, { needs: { mailer: Mailer }, migrations: [] }, ({ tx, saga, call }) => ({
-	commands: {
-		open: () =>
-			tx(async (t) => {
-				t.enqueue.mailer.send(mail);
-				await t.startSaga.pay(undefined, { id: 'order-17' });
-			}),
-		pay: (_, { errors }) =>
-			saga(async (s) => {
-				await s.step('charge', () => call.mailer.charge()).catch(() => {});
-				throw errors.notPaid({});
-			}),
-	},
-}));
+const accounts = service(
+	Accounts,
+	{ needs: { mailer: Mailer }, migrations: [] },
+	({ tx, saga, call }) => ({
+		commands: {
+			open: () =>
+				tx(async (t) => {
+					t.enqueue.mailer.send(mail);
+					await t.startSaga.pay(undefined, { id: 'order-17' });
+					await t.startSaga.greet(undefined, { id: 'greeting' });
+				}),
+			greet: () => saga((s) => s.step('send', () => call.mailer.send(mail))),
+			pay: (_, { errors }) =>
+				saga(async (s) => {
+					await s.step('charge', () => call.mailer.charge()).catch(() => {});
+					throw errors.notPaid({});
+				}),
+		},
+	}),
+);
 
 test('work that fails in another process can be understood in the console', async (t) => {
 	const auth = async () => ({ subject: 'grace', issuer: 'test', scopes: ['viewer'] });
@@ -113,6 +119,13 @@ test('work that fails in another process can be understood in the console', asyn
 		);
 		assert.match(String((await api.saga({ id: saga.id })).saga?.input.json), /bob/);
 		assert.deepEqual((await viewer.saga({ id: saga.id })).saga?.input, withheld);
+	});
+
+	await t.test('a saga has the real error of its step', async () => {
+		await found(
+			() => api.saga({ id: 'greeting' }),
+			({ saga }) => saga?.error.endsWith('Caused by: Error: SMTP 550 no such user'),
+		);
 	});
 
 	await t.test('a rejected saga names the error of its step, and Logs finds its id', async () => {

@@ -52,7 +52,10 @@ test('under each fault of Break it, the console agrees with a client that counts
 	const load = (fault: FaultKind, length: number) =>
 		Promise.all(Array.from({ length }, () => request(fault)));
 	const confirm = async (fault: FaultKind, name: RegExp): Promise<void> => {
-		await page.getByRole('row', { name: serviceOf(fault) }).getByRole('button', { name }).click();
+		await page
+			.getByRole('row', { name: serviceOf(fault) })
+			.getByRole('button', { name })
+			.click();
 		await page.getByRole('dialog').getByRole('button', { name }).click();
 		await page.getByRole('dialog').waitFor({ state: 'detached' });
 	};
@@ -65,7 +68,10 @@ test('under each fault of Break it, the console agrees with a client that counts
 		);
 
 	await t.test('an idle app lists its SLOs', async () => {
-		await card('SLOs').getByText('no calls').nth(faults.length - 1).waitFor();
+		await card('SLOs')
+			.getByText('no calls')
+			.nth(faults.length - 1)
+			.waitFor();
 	});
 
 	const pressedMs = new Map<FaultKind, number>();
@@ -105,7 +111,9 @@ test('under each fault of Break it, the console agrees with a client that counts
 			assert.equal(another, undefined);
 			assert.ok(sinceMs >= Number(pressedMs.get(fault)) && sinceMs <= Number(hit[0]?.endMs));
 			assert.ok(badCalls <= own.filter(({ isBad }) => isBad).length);
-			await card('SLOs').getByRole('row', { name: new RegExp(`^${service}.* ms ${own.length} `) }).waitFor();
+			await card('SLOs')
+				.getByRole('row', { name: new RegExp(`^${service}.* ms ${own.length} `) })
+				.waitFor();
 		}
 		await check(tab, 'incident-alerts');
 	});
@@ -113,7 +121,9 @@ test('under each fault of Break it, the console agrees with a client that counts
 	await t.test('the charts count each request and each failure once', async () => {
 		const agrees = async (own: readonly Request[], noun: string): Promise<void> => {
 			await card('Rate').getByText(`${own.length} ${noun}s`, { exact: true }).waitFor();
-			await card('Errors').getByText(`${failedOf(own)} ${noun}s failed`, { exact: true }).waitFor();
+			await card('Errors')
+				.getByText(`${failedOf(own)} ${noun}s failed`, { exact: true })
+				.waitFor();
 			t.diagnostic(`${own.length} ${noun}s, ${failedOf(own)} failed`);
 		};
 		await page.goto(`${url}/#/metrics`);
@@ -127,7 +137,9 @@ test('under each fault of Break it, the console agrees with a client that counts
 				requests.filter((one) => one.fault === fault),
 				'call',
 			);
-			await card('Operations').getByRole('link', { name: `${serviceOf(fault)}@1/ping` }).click();
+			await card('Operations')
+				.getByRole('link', { name: `${serviceOf(fault)}@1/ping` })
+				.click();
 		}
 	});
 
@@ -135,7 +147,9 @@ test('under each fault of Break it, the console agrees with a client that counts
 		const [trace] = (await api.traces({ service: 'forfreeze', failed: true })).rows;
 		await page.goto(`${url}/#/traces?id=${trace?.traceId.toUpperCase()}`);
 		await card('Span').getByRole('link', { name: 'Metrics' }).click();
-		await card('Operations').getByRole('row', { name: /^forfreeze@1\/ping .* %/ }).waitFor();
+		await card('Operations')
+			.getByRole('row', { name: /^forfreeze@1\/ping .* %/ })
+			.waitFor();
 	});
 
 	await t.test('a paused page says that its console is gone', async () => {

@@ -34,8 +34,13 @@ export function endsWith(column: Sql, suffix: string): Sql {
 	return sql`substr(${column}, length(${column}) - length(cast(${suffix} as text)) + 1) = ${suffix}`;
 }
 
-export function contains(column: Sql, part: string, { ignoreCase }: Pick<QueueFilter, 'ignoreCase'>): Sql {
-	if (ignoreCase) return sql`replace(lower(${column}), lower(cast(${part} as text)), '') <> lower(${column})`;
+export function contains(
+	column: Sql,
+	part: string,
+	{ ignoreCase }: Pick<QueueFilter, 'ignoreCase'>,
+): Sql {
+	if (ignoreCase)
+		return sql`replace(lower(${column}), lower(cast(${part} as text)), '') <> lower(${column})`;
 	return sql`replace(${column}, ${part}, '') <> ${column}`;
 }
 

@@ -1,10 +1,10 @@
 import type { Contract } from '../contract/contract.ts';
-import { secretNamesOf } from './secret-names.ts';
 import { type Administration, administerServices } from './administer.ts';
 import type { BulkBatch, BulkResult } from './bulk-contract.ts';
 import type { FailedWork, WorkKind } from './failed-work.ts';
 import { type FailedWorkStore, type FailedWorkStores, stillFailed } from './failed-work-store.ts';
 import { type Listing, Pager, type SortKey } from './page.ts';
+import { secretNamesOf } from './secret-names.ts';
 import {
 	type FailedWorkDetails,
 	WorkAdmin,
@@ -22,7 +22,10 @@ type Stores = ReadonlyMap<WorkKind, FailedWorkStore>;
  *
  * @param contracts Those of the app.
  */
-export function administerWork(features: readonly FailedWorkStores[], contracts: readonly Contract[]): Administration {
+export function administerWork(
+	features: readonly FailedWorkStores[],
+	contracts: readonly Contract[],
+): Administration {
 	const services = new Map<string, Map<WorkKind, FailedWorkStore>>();
 	for (const { kind, stores } of features) {
 		for (const [service, store] of stores) {

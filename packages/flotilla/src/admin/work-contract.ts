@@ -47,7 +47,11 @@ const fields = {
 /** The schema of a `FailedWork`. */
 export const FailedWorkSchema: SchemaOf<FailedWork> = objectOf<FailedWork>(fields);
 
-const Details = objectOf<FailedWorkDetails>({ ...fields, payload: z.unknown().optional(), traceId: z.string().optional() });
+const Details = objectOf<FailedWorkDetails>({
+	...fields,
+	payload: z.unknown().optional(),
+	traceId: z.string().optional(),
+});
 const WorkId = objectOf<WorkId>({ kind, id });
 const BulkFilter = objectOf<WorkBulkFilter>({ kind, state: state.optional() });
 const bulk = bulkOperations('pieces of failed work', ['retry'], BulkFilter);

@@ -6,7 +6,7 @@ import { withoutSecrets } from '../contract/secret-fields.ts';
 import { withoutLoss } from '../contract/union-values.ts';
 import { wireForm } from '../contract/wire-form.ts';
 import { type ErrorCode, errorTable, isErrorCode } from '../errors/error-table.ts';
-import { stringOf, withCauses } from '../errors/error-text.ts';
+import { receivedCauses, stringOf, withCauses } from '../errors/error-text.ts';
 import { type Effect, FlotillaError, isFlotillaError } from '../errors/flotilla-error.ts';
 import { mustNotRepeat } from '../errors/must-not-repeat.ts';
 import { bareMessage } from '../transport/error-body.ts';
@@ -113,6 +113,7 @@ export function stackOf(thrown: unknown): string {
 		// The message of a failed `fetch` says nothing; its cause does.
 		return withCauses(thrown)
 			.map((one) => stringOf((one as Partial<Error> | undefined)?.stack ?? one))
+			.concat(receivedCauses(thrown))
 			.join('\nCaused by: ');
 	} catch {
 		return 'an unprintable value';

@@ -27,16 +27,17 @@ export function storableText(text: string): string {
 	return text.replaceAll('\0', '\ufffd').toWellFormed();
 }
 
-/** An error of another process. Its causes arrive only as a text, from which no code may draw conclusions. */
-export interface ReceivedError {
-	readonly causeText?: string;
+/** The causes that errors of other processes have brought along. They are only texts, so no code draws conclusions from them. */
+export function receivedCauses(thrown: unknown): readonly string[] {
+	return withCauses(thrown).flatMap((one) => {
+		const text = (one as { readonly causeText?: unknown } | undefined)?.causeText;
+		return typeof text === 'string' ? [text] : [];
+	});
 }
 
 /** The causes of an error as texts, the nearest first. */
 export function causeTexts(thrown: unknown): readonly string[] {
-	const chain = withCauses(thrown);
-	const received = chain.flatMap((one) => (one as ReceivedError | undefined)?.causeText ?? []);
-	return [...chain.slice(1).map(stringOf), ...received.map(stringOf)];
+	return [...withCauses(thrown).slice(1).map(stringOf), ...receivedCauses(thrown)];
 }
 
 /** An error and its causes as one text that every database can hold: an error may quote anything. */

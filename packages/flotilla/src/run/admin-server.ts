@@ -50,7 +50,10 @@ export function loadAdminServer(parts: AdminParts): Promise<AdminServer> {
 			() => administerLeases(parts.databases, parts.limits.leaseMs),
 			() => administerGroupCommit(parts.databases),
 			async () =>
-				administerWork(await Promise.all(features.flatMap((one) => one.failedWork?.() ?? [])), app.services.flatMap(({ contract, needs }) => [contract, ...Object.values(needs)])),
+				administerWork(
+					await Promise.all(features.flatMap((one) => one.failedWork?.() ?? [])),
+					app.services.flatMap(({ contract, needs }) => [contract, ...Object.values(needs)]),
+				),
 			...features.flatMap((one) => one.admin?.bind(one) ?? []),
 		],
 	});

@@ -262,7 +262,8 @@ export class RunningFleet implements Fleet {
 		await this.#peers.listen();
 		const { instance, address } = this.#peers;
 		if (address !== undefined) {
-			if (this.#operations) await this.#operations.describe([instance, `${address.host}:${address.port}`]);
+			if (this.#operations)
+				await this.#operations.describe([instance, `${address.host}:${address.port}`]);
 			await this.#registry?.enter(address);
 		}
 		this.#ready = Promise.all(this.#features.map((feature) => feature.ready?.()));

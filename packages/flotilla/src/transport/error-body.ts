@@ -1,7 +1,7 @@
 import { errorTable, isErrorCode } from '../errors/error-table.ts';
 import { causeTexts } from '../errors/error-text.ts';
-import { errorLimits } from '../errors/limits.ts';
 import { type Effect, FlotillaError } from '../errors/flotilla-error.ts';
+import { errorLimits } from '../errors/limits.ts';
 import { fieldsOf, isObject, text } from './fields.ts';
 import { malformed } from './frame.ts';
 

@@ -167,7 +167,10 @@ function summaryOf(traceId: string, byId: ReadonlyMap<string, StoredSpan>): Trac
 		(spans[0] as StoredSpan);
 	const failure = spans.find(({ failed }) => failed);
 	// A request that begins a saga succeeds before the saga is rejected.
-	const rejection = [root, ...spans.filter(({ attributes }) => 'flotilla.saga.id' in attributes)].find(({ outcome }) => outcome !== 'ok');
+	const rejection = [
+		root,
+		...spans.filter(({ attributes }) => 'flotilla.saga.id' in attributes),
+	].find(({ outcome }) => outcome !== 'ok');
 	return {
 		traceId,
 		name: root.name,

@@ -19,7 +19,11 @@ const exampleOf = ({ traceId }: Alert) =>
 const reachedOf = ({ reached, calls, badCalls = 0 }: Alert) => (
 	<>
 		{percent(reached)}
-		{calls !== undefined && <div class="quiet">{count(badCalls)} of {count(calls)} failed or late</div>}
+		{calls !== undefined && (
+			<div class="quiet">
+				{count(badCalls)} of {count(calls)} failed or late
+			</div>
+		)}
 	</>
 );
 
@@ -75,7 +79,8 @@ export function AlertsPage() {
 										({ follows }) =>
 											follows && (
 												<>
-													<Badge tone="warn">{follows.kind}</Badge> <span class="wrapped">{follows.text}</span>
+													<Badge tone="warn">{follows.kind}</Badge>{' '}
+													<span class="wrapped">{follows.text}</span>
 												</>
 											),
 									],
@@ -113,7 +118,9 @@ function Slos() {
 							[
 								'Reached',
 								({ calls, reached, target }) =>
-									calls === 0 ? <span class="quiet">no calls</span> : (
+									calls === 0 ? (
+										<span class="quiet">no calls</span>
+									) : (
 										<>
 											{percent(reached)}
 											<Meter share={reached} tone={reached < target ? 'bad' : 'good'} />

@@ -2,8 +2,8 @@ import { useQuery } from '../state/api.ts';
 import { parameters } from '../state/location.ts';
 import { Card, Loaded } from '../view/elements.tsx';
 import { Choice, Search } from '../view/filters.tsx';
-import { ServiceChoice } from '../view/service-choice.tsx';
 import { wholeTraceId } from '../view/readings.ts';
+import { ServiceChoice } from '../view/service-choice.tsx';
 import { Pager } from '../view/table.tsx';
 import { LogLines } from './log-lines.tsx';
 
@@ -20,7 +20,12 @@ export function LogsPage() {
 				<Search name="text" label="Text" hint="words in the message or its fields" />
 				<Choice name="level" label="Lowest level" options={['info', 'warn', 'error']} />
 				<ServiceChoice />
-				<Search name="traceId" label="Trace id" hint="32 hexadecimal digits" reading={wholeTraceId} />
+				<Search
+					name="traceId"
+					label="Trace id"
+					hint="32 hexadecimal digits"
+					reading={wholeTraceId}
+				/>
 			</search>
 			<Card title="Newest lines" note="The list does not update while a line is open">
 				<Loaded from={loading}>

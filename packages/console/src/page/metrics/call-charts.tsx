@@ -29,7 +29,7 @@ export function CallCharts({ timeline }: { readonly timeline: Timeline }) {
 					<div class="charts">
 						<Chart
 							title="Rate"
- note={counted(total.calls, noun)}
+							note={counted(total.calls, noun)}
 							{...axes}
 							format={rate}
 							missing={0}
@@ -37,7 +37,7 @@ export function CallCharts({ timeline }: { readonly timeline: Timeline }) {
 						/>
 						<Chart
 							title="Errors"
- note={`${counted(total.failed, noun)} failed`}
+							note={`${counted(total.failed, noun)} failed`}
 							{...axes}
 							format={percent}
 							series={[line(`${noun}s`, FAILURE_COLOUR, failedShare), ...ofServices]}

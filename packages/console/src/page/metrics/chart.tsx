@@ -64,7 +64,9 @@ export function Chart({ title, note, ...shown }: ChartProps) {
 	return (
 		<Card
 			title={title}
-			note={columns[0].length === 0 ? 'No data' : cursorMs === undefined ? note : formatTime(cursorMs)}
+			note={
+				columns[0].length === 0 ? 'No data' : cursorMs === undefined ? note : formatTime(cursorMs)
+			}
 		>
 			<div
 				ref={element}
@@ -76,7 +78,9 @@ export function Chart({ title, note, ...shown }: ChartProps) {
 				{series.map(({ label, colour, overall }, place) => {
 					const values = columns[place + 1] ?? [];
 					const value =
-						cursor === undefined ? (overall ?? values.findLast((one) => one !== null)) : values[cursor];
+						cursor === undefined
+							? (overall ?? values.findLast((one) => one !== null))
+							: values[cursor];
 					return (
 						<li key={place}>
 							<Dot colour={colour} />

@@ -128,8 +128,11 @@ function RunCharts({ before, after }: Pair<Run>) {
 /** The history and the faults of a run, with times from the step in which it started. */
 function useRun(label: string, { id, firstMs, lastMs }: Run) {
 	const { service, operation } = parameters.value;
-	const { stepMs = 10_000, points = [], total } =
-		useQuery('history', { run: id, service, operation }).value ?? {};
+	const {
+		stepMs = 10_000,
+		points = [],
+		total,
+	} = useQuery('history', { run: id, service, operation }).value ?? {};
 	const marks = useQuery('marks', { fromMs: firstMs }).value?.rows ?? [];
 	const zeroMs = firstMs - (firstMs % stepMs);
 	return {

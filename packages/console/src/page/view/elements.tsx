@@ -120,14 +120,14 @@ export function Facts({
 	);
 }
 
-/** The first line of an error, and the rest on demand. */
+/** The first line of the deepest cause of an error, and the whole text on demand. */
 export function ErrorText({ text }: { readonly text: string }) {
-	const [first, ...rest] = text.split('\n');
-	if (rest.length === 0) return <div class="error-text">{first}</div>;
+	const [first] = (text.split(/\sCaused by: /).at(-1) ?? '').split('\n');
+	if (first === text) return <div class="error-text">{first}</div>;
 	return (
 		<details class="error-text">
 			<summary>{first}</summary>
-			<pre>{rest.join('\n')}</pre>
+			<pre>{text}</pre>
 		</details>
 	);
 }

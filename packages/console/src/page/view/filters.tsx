@@ -30,7 +30,9 @@ export function Choice({ name, label, options, usual = '', clears }: ChoiceProps
 			{label}
 			<select
 				value={value}
-				onChange={({ currentTarget }) => change({ [name]: currentTarget.value, ...(clears && { [clears]: undefined }) })}
+				onChange={({ currentTarget }) =>
+					change({ [name]: currentTarget.value, ...(clears && { [clears]: undefined }) })
+				}
 			>
 				{usual === '' && <option value="">All</option>}
 				{[...texts].map(([one, text]) => (
@@ -112,7 +114,13 @@ export function Moment({ name, label }: FilterProps) {
 	);
 }
 
-function Complaint({ label, advice }: { readonly label: string; readonly advice: string | undefined }) {
+function Complaint({
+	label,
+	advice,
+}: {
+	readonly label: string;
+	readonly advice: string | undefined;
+}) {
 	useLayoutEffect(() => {
 		unclearFilters.value = [...unclearFilters.peek(), label];
 		return () => {

@@ -53,8 +53,8 @@ function SignedIn() {
 				{lostSinceMs.value !== undefined && (
 					<Notice tone="bad">
 						<b>The console does not respond.</b> This page shows the state of{' '}
-						{time(lostSinceMs.value)}, and keeps trying. If the console has stopped, so have its bulk
-						actions. After a restart it may have another address, which its command prints.
+						{time(lostSinceMs.value)}, and keeps trying. If the console has stopped, so have its
+						bulk actions. After a restart it may have another address, which its command prints.
 					</Notice>
 				)}
 				{status?.warnings.map((warning) => (

@@ -1,14 +1,14 @@
 import { signal } from '@preact/signals';
 import { useEffect, useState } from 'preact/hooks';
 import { filterText, itemsText } from '../../bulk-text.ts';
-import { lostSinceMs } from '../state/connection.ts';
-import { pageOf } from './decisions.tsx';
 import type { BulkAction, BulkProposal } from '../../contract.ts';
 import { cannotChange, newKey, send, useQuery } from '../state/api.ts';
+import { lostSinceMs } from '../state/connection.ts';
 import { Action, Dialog } from '../view/action.tsx';
 import { Badge, Card, ErrorText, Meter, Notice, type Tone } from '../view/elements.tsx';
 import { count, duration } from '../view/format.ts';
 import { Table } from '../view/table.tsx';
+import { pageOf } from './decisions.tsx';
 
 const ACTIONS: Readonly<Record<BulkProposal['action'], { verb: string; effect: string }>> = {
 	retry: { verb: 'Retry', effect: 'Each runs again, and its attempts are reset.' },
@@ -31,7 +31,8 @@ const TONES: Readonly<Partial<Record<BulkAction['state'], Tone>>> = {
 /** Lives outside of its card, so that a refreshed list cannot change the question. */
 const proposed = signal<BulkProposal | undefined>(undefined);
 
-const filterOf = (proposal: BulkProposal): string => filterText(proposal, (time) => time.toLocaleString());
+const filterOf = (proposal: BulkProposal): string =>
+	filterText(proposal, (time) => time.toLocaleString());
 
 /** A button that changes all items that match a filter. It first says how many they are. */
 export function BulkButton({ label, ...proposal }: BulkProposal & { readonly label?: string }) {
@@ -72,7 +73,8 @@ export function BulkActions() {
 }
 
 function stateOf({ state, failedAgain, stillFailed }: BulkAction) {
-	if (state === 'running' && lostSinceMs.value !== undefined) return <Badge tone="warn">unknown</Badge>;
+	if (state === 'running' && lostSinceMs.value !== undefined)
+		return <Badge tone="warn">unknown</Badge>;
 	const isSpoiled = state === 'done' && failedAgain + stillFailed > 0;
 	return <Badge tone={isSpoiled ? 'warn' : (TONES[state] ?? 'plain')}>{state}</Badge>;
 }
@@ -86,11 +88,13 @@ function progressOf(action: BulkAction) {
 			{stillFailed > 0 && `, ${count(stillFailed)} still failed`}
 			<Meter share={(changed + skipped + stillFailed) / total} />
 			{failedAgain > 0 && (
-				<div class="error-text">
+				<div class="ink bad">
 					{count(failedAgain)} failed again{failedAgain > examples.length && ', among them'}:
 					{examples.map((one) => (
 						<div key={pageOf(one)}>
-							<a href={pageOf(one)}>{one.id}</a>
+							<a href={pageOf(one)}>
+								<code>{one.id}</code>
+							</a>
 						</div>
 					))}
 				</div>

@@ -1,9 +1,9 @@
 import { nowMs } from '../state/time.ts';
-import { Decisions, Subject } from './decisions.tsx';
 import { Badge, Card, ServiceName } from '../view/elements.tsx';
 import { duration } from '../view/format.ts';
 import { Table } from '../view/table.tsx';
 import { BulkButton } from './bulk.tsx';
+import { Decisions, Subject } from './decisions.tsx';
 import { FIRST_ROWS, failuresColumn, type Work } from './queues.tsx';
 
 type Row = Work['failed'][number];

@@ -21,7 +21,10 @@ export function SagaFinder() {
 			<Filters states={Object.keys(SAGA_TONES)}>
 				<Search name="idPrefix" label="Id or key" hint="or its beginning" />
 			</Filters>
-			<Card title="Sagas" note={unclear ?? buttons('sagas', ['retry', 'compensate', 'terminate'], filter)}>
+			<Card
+				title="Sagas"
+				note={unclear ?? buttons('sagas', ['retry', 'compensate', 'terminate'], filter)}
+			>
 				<Loaded from={loading}>
 					{({ rows, ...page }) => (
 						<Page {...page}>

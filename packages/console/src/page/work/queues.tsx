@@ -1,10 +1,10 @@
 import type { Result } from '../state/api.ts';
 import { linkTo } from '../state/location.ts';
 import { nowMs } from '../state/time.ts';
-import { Decisions, Subject } from './decisions.tsx';
 import { Badge, Card, ServiceName } from '../view/elements.tsx';
 import { count, duration } from '../view/format.ts';
 import { type Column, Table } from '../view/table.tsx';
+import { Decisions, Subject } from './decisions.tsx';
 
 export type Work = Result<'work'>;
 

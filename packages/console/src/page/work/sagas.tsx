@@ -4,15 +4,7 @@ import { linkTo } from '../state/location.ts';
 import { nowMs } from '../state/time.ts';
 import { endOf, treeOf } from '../traces/span-tree.ts';
 import { Action } from '../view/action.tsx';
-import {
-	Badge,
-	Card,
-	ErrorText,
-	Facts,
-	Loaded,
-	Notice,
-	type Tone,
-} from '../view/elements.tsx';
+import { Badge, Card, ErrorText, Facts, Loaded, Notice, type Tone } from '../view/elements.tsx';
 import { duration, exactTime, time } from '../view/format.ts';
 import { Table } from '../view/table.tsx';
 import { Subject } from './decisions.tsx';
@@ -46,10 +38,13 @@ const STEP_TONES: Readonly<Record<string, Tone>> = {
 const lastedMs = (saga: Saga): number =>
 	(saga.isOpen ? nowMs() : saga.changedAtMs) - saga.beganAtMs;
 
-const reasonOf = ({ reason, stepError }: Saga) => (stepError && stepError !== reason ? `${reason}, after ${stepError}` : reason);
+const reasonOf = ({ reason, stepError }: Saga) =>
+	stepError && stepError !== reason ? `${reason}, after ${stepError}` : reason;
 
 const stateOf = (saga: Saga) => (
-	<Badge tone={SAGA_TONES[saga.state]}>{saga.state === 'rejected' ? `rejected: ${reasonOf(saga)}` : saga.state}</Badge>
+	<Badge tone={SAGA_TONES[saga.state]}>
+		{saga.state === 'rejected' ? `rejected: ${reasonOf(saga)}` : saga.state}
+	</Badge>
 );
 
 const nameOf = (saga: Saga) => <Subject {...saga} kind="saga" name={saga.command || 'Not begun'} />;

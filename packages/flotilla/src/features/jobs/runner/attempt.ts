@@ -6,7 +6,7 @@ import { readOrigin, tenantOf } from '../../../context/origin.ts';
 import type { Operation } from '../../../contract/compile-operations.ts';
 import { isDeclaredError } from '../../../contract/declared-error.ts';
 import type { LaneOptions } from '../../../contract/definition.ts';
-import { errorText } from '../../../errors/error-text.ts';
+import { causeTexts, errorText } from '../../../errors/error-text.ts';
 import { FlotillaError, isFlotillaError } from '../../../errors/flotilla-error.ts';
 import { homeShard } from '../../../host/registry.ts';
 import type { FeatureParts } from '../../../service/feature.ts';
@@ -95,12 +95,13 @@ export class JobAttempt {
 		}
 	}
 
-	/** The cause of a bug in another process is only in the log of that process. */
+	/** The stack of a bug in another process is only in the log of that process. */
 	#withTrace(error: unknown): unknown {
 		if (!isFlotillaError(error, 'FLOTILLA_HANDLER_FAILED') || error.cause !== undefined)
 			return error;
 		const { trace } = readOrigin(this.job.context);
-		return trace === undefined ? error : `${error} Trace id: ${trace.traceId}`;
+		if (trace === undefined) return error;
+		return [`${error} Trace id: ${trace.traceId}`, ...causeTexts(error)].join(' Caused by: ');
 	}
 
 	/** A job of a sharded service for itself runs here, unless its tenant is on another shard. */

@@ -149,10 +149,16 @@ export class SagaCalls {
 					failure.error,
 				);
 			}
-			if (isDeclaredError(failure?.error)) {
+			if (telemetry !== undefined && isDeclaredError(failure?.error)) {
 				const { id, operation: name } = this.#saga;
-				const fields = { service: call.service, id, name, step: partNameOf(part), outcome: failure.error.code };
-				telemetry?.log('info', 'a step of a saga was rejected', fields, call.trace);
+				const fields = {
+					service: call.service,
+					id,
+					name,
+					step: partNameOf(part),
+					outcome: failure.error.code,
+				};
+				telemetry.log('info', 'a step of a saga was rejected', fields, call.trace);
 			}
 			const endMs = host.clock.monotonicMs();
 			spans.add(

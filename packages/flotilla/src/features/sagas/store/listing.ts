@@ -157,7 +157,8 @@ function described(row: SqlRow): SagaSummary {
 		command: commandOfRow(row),
 		state: row.shown as SagaSummary['state'],
 		reason: reasonOf(String(row.outcome)),
-		stepError: (shownResult(String(row.step_rejection ?? '')) as { code?: string } | undefined)?.code,
+		stepError: (shownResult(String(row.step_rejection ?? '')) as { code?: string } | undefined)
+			?.code,
 		isOpen: row.state !== 'ended',
 		wakeAtMs: wakeTimeOf(row),
 		attempts: Number(row.failed_attempts),

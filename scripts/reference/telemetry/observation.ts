@@ -31,6 +31,7 @@ const Orders = contract('orders', {
 			input: Order,
 			output: Order,
 			errors: { taken: Order },
+			slo: { latencyMs: 300, target: 0.99 },
 			http: 'POST /orders',
 			auth: 'public',
 		},

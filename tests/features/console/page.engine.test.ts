@@ -207,12 +207,8 @@ test('an operator finds sagas and jobs, and changes them in bulk', { skip }, asy
 	await page.getByText('The list ignores “Created before”').waitFor();
 	assert.equal(await discardAll.count(), 0);
 	await page.getByRole('row').nth(50).waitFor();
-	assert.ok(
-		await page
-			.locator('.scroller')
-			.last()
-			.evaluate((one) => one.scrollWidth <= one.clientWidth),
-	);
+	const discard = await page.getByRole('button', { name: 'Discard' }).first().boundingBox();
+	assert.ok(discard && discard.x + discard.width < 1_280);
 	await tab.picture('console-unclear-filter');
 	await page.getByLabel('Created before').fill('2999-01-01T00:00');
 	await page.getByLabel('Error').fill('"G1');

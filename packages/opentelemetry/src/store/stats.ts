@@ -1,9 +1,9 @@
 import { type Attributes, boundedName } from '../batch.ts';
 import { limits } from '../limits.ts';
 import type { CallStats, Input, Output } from '../queries.ts';
-import { type Operation, otherCall, otherOperation, readCalls } from './counted-calls.ts';
+import { type Operation, readCalls } from './counted-calls.ts';
 import type { Edge } from './edges.ts';
-import { Period, type PointRow } from './period.ts';
+import { Period } from './period.ts';
 import { pageOf, type Search } from './search.ts';
 import { hourMs } from './series.ts';
 import { perSecond, Tallies, Tally } from './tally.ts';
@@ -33,11 +33,11 @@ export async function map(search: Search, input: Input<'map'>): Promise<Output<'
 			if (kinds.has(name) || kinds.size < limits.seriesPerMetric) runsIn(name, id);
 		}
 	}
-	const ranIn = (point: PointRow, { service }: Pick<Operation, 'service'>) =>
-		runsIn(service, point.process);
-	await period.readDerived('operations', otherOperation, ranIn);
-	await period.readDerived('served', otherCall, ranIn);
-	await readCalls(period, (point, { service }) => nodes.of(service).add(point));
+	await readCalls(
+		period,
+		(point, { service }) => nodes.of(service).add(point),
+		(point, { service }) => runsIn(service, point.process),
+	);
 	await period.readDerived('edges', otherEdge, (point, edge) => {
 		edges.of(edge).add(point);
 		if (edge.kind === 'database') {

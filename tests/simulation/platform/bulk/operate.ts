@@ -49,6 +49,7 @@ export async function operateOnJobs({ app, desk, until }: Office): Promise<void>
 	assert.deepEqual(await keys({ command: 'mind' }), []);
 	assert.deepEqual(await keys({ error: '"n7"' }), ['n7']);
 	assert.deepEqual(await keys({ error: '"N7"' }), []);
+	assert.deepEqual(await keys({ error: '"N7"', ignoreCase: true }), ['n7']);
 	assert.deepEqual(await keys({ error: '"n_"' }), []);
 	assert.deepEqual(await keys({ key: 'a', sinceMs: sentAtMs, untilMs: sentAtMs + 1 }), ['a']);
 	assert.deepEqual(await keys({ key: 'a', untilMs: sentAtMs }), []);
@@ -116,6 +117,7 @@ export async function operateOnSagas({ app, desk, until }: Office): Promise<void
 	assert.equal(await states({ id, untilMs: beganAtMs }), '');
 	assert.equal(await states({ id, sinceMs: beganAtMs + 1 }), '');
 	assert.equal(await states({ error: '100% on' }), 'failed failed');
+	assert.equal(await states({ error: '100% ON', ignoreCase: true }), 'failed failed');
 	assert.equal(await states({ command: 'book', open: true, failing: false }), 'waiting waiting');
 	assert.equal(await states({ command: 'post' }), '');
 

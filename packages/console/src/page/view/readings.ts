@@ -1,8 +1,8 @@
-/** How a filter reads what was typed. */
+/** Converts the typed text of a filter. */
 export interface Reading {
 	/** Returns the value for the address, or `undefined` if the text is not understood. */
 	readonly read: (text: string) => string | undefined;
-	/** What to type instead. */
+	/** Shown below a text that is not understood. */
 	readonly advice: string;
 }
 

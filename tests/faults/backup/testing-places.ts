@@ -71,7 +71,8 @@ export function openPlaces() {
 				logLevel: 'error',
 				databases: postgres({
 					url: new URL(`/${prefix}`, url).href,
-					...(layout === 'schema' && { layout }),
+					// `FLOTILLA_DATABASE` always adds a prefix.
+					...(layout === 'schema' ? { layout } : { prefix }),
 				}),
 			};
 		},

@@ -83,7 +83,7 @@ export interface PostgresOptions {
 	readonly listenUrl?: PostgresUrl | undefined;
 	/**
 	 * Default: each service stays where its data is. A new one gets a database if that exists or the user may create it, and
-	 * otherwise a schema. Without a `prefix`, services that share tables create no database.
+	 * otherwise a schema. Services that share tables create no database.
 	 */
 	readonly layout?: PostgresLayout;
 	/** A prefix for the name of each database or schema: `a-z`, `0-9` and `_`. Default: none. */
@@ -309,8 +309,7 @@ export class PostgresDatabases implements Databases {
 		return choosePlace({
 			service,
 			name: own.physicalName,
-			// A declared schema gets no prefix, so apps with different ones would meet in it.
-			isSharing: sharedBy !== undefined && !this.#options.prefix,
+			isSharing: sharedBy !== undefined,
 			connectToUrl: () => connectTo(servers, administrative(own)),
 			connectToOwn: () => connectTo(servers, own),
 			schemasIn: (one) => this.#schemasIn(service, one),

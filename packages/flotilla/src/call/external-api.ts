@@ -15,6 +15,17 @@ export interface ExternalApi {
 	readonly open: (settings: never) => Promise<ExternalClient>;
 }
 
+/** The HTTP or gRPC server that implements a service: see `externalService()` from `@flotilla/gateway/external-service`. */
+export interface ExternalServer {
+	/** The contract as the server sees it: over HTTP each operation has a route, and commands take an idempotency key. */
+	readonly contract: Contract;
+	readonly protocol: 'http' | 'grpc';
+	readonly command: readonly string[] | undefined;
+	readonly image: string | undefined;
+	/** Returns the handlers of the service with another client in place of the server, for simulations. */
+	readonly handlersThrough: (client: ExternalClient) => object;
+}
+
 /** One attempt of a call of an external API. */
 export interface ExternalRequest {
 	readonly operation: Operation;

@@ -20,6 +20,8 @@ export interface HealthCheckParts {
 	/** The path of the data directory. */
 	readonly directory: string;
 	readonly limits: Limits;
+	/** Begins the checks of further parts of this process. */
+	readonly further: () => readonly (readonly [name: string, check: Promise<unknown>])[];
 }
 
 /** Checks whether the parts of a process work. Callers that ask at the same time share one check. */
@@ -63,7 +65,10 @@ export class HealthCheck {
 		const embedded = databases.values().find(({ kind }) => kind === 'embedded');
 		const disk = embedded && this.#fillDisk(embedded.name);
 		const [own, others] = await Promise.all([
-			Promise.all([...databases.values()].map((database) => this.#copiesHealth(database, disk))),
+			Promise.all([
+				...databases.values().map((database) => this.#copiesHealth(database, disk)),
+				...this.#parts.further().map(async ([name, check]) => [await this.#part(name, check)]),
+			]),
 			Promise.all(
 				this.#elsewhere.map((service) => this.#part(`service ${service}`, peers.reach(service))),
 			),

@@ -166,6 +166,7 @@ export class RunningFleet implements Fleet {
 			peers: this.#peers,
 			directory: directory.path,
 			limits,
+			further: () => this.#features.flatMap((one) => Object.entries(one['~health']?.() ?? {})),
 		});
 		networking?.connectCalls(this.#calls, this.#peers, parts);
 		this.#quarantine = new Quarantine(host.clock);

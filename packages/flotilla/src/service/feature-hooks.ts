@@ -8,6 +8,7 @@ const hooks: OptionNames<FeatureInstance> = {
 	admin: true,
 	failedWork: true,
 	'~skipSagaTime': true,
+	'~health': true,
 	fileServers: true,
 	environmentOf: true,
 	clientOf: true,

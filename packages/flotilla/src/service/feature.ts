@@ -89,6 +89,8 @@ export interface FeatureInstance<
 	failedWork?(): Promise<FailedWorkStores>;
 	/** Only the sagas feature has it: see `SagaTime`. Returns `undefined` for a service without sagas here. */
 	'~skipSagaTime'?(service: string, ms: number): Promise<SkippedTime> | undefined;
+	/** Only the feature of external services has it: further parts of the health of this process, by name. Each rejects if it does not work. */
+	'~health'?(): Readonly<Record<string, Promise<unknown>>>;
 	/** The buckets of the built-in feature `bucket`, which callers in this process reach without the transport. */
 	readonly fileServers?: readonly FileServer[];
 	/**

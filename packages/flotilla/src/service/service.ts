@@ -1,3 +1,4 @@
+import type { ExternalServer } from '../call/external-api.ts';
 import { checkSignals } from '../contract/check-signals.ts';
 import { checkUnions } from '../contract/check-unions.ts';
 import type { EventType } from '../contract/compile-events.ts';
@@ -39,6 +40,8 @@ export interface Service {
 	readonly olderVersions?: readonly OlderVersion[];
 	/** The topic and the events that an `outboundConnector()` publishes. */
 	readonly outbound?: { readonly topic: string; readonly events: readonly EventType[] };
+	/** Present if `externalService()` created it. Its subscribers get events as they are stored, without a transaction. */
+	readonly server?: ExternalServer;
 	/** Whether `replicatedStateMachine()` created it. A replicated state machine keeps its idempotency records without a database. */
 	readonly isMachine?: boolean;
 	/** Creates the handlers. Called once for each start of the service. */

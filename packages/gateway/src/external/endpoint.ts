@@ -1,5 +1,5 @@
 import type { Contract } from 'flotilla';
-import type { ExternalRequest } from 'flotilla/internal';
+import type { ContractsLock, ExternalRequest } from 'flotilla/internal';
 
 /** An external server, as the clients of both protocols need it. */
 export interface Endpoint {
@@ -7,6 +7,8 @@ export interface Endpoint {
 	/** Without a slash at its end. */
 	readonly url: string;
 	readonly responseBytes: number;
+	/** The source of the field numbers that the contract does not have. */
+	readonly lock?: ContractsLock | undefined;
 	/** All headers of an attempt that are no fields of its input. */
 	headersOf(request: ExternalRequest): Promise<Headers>;
 }

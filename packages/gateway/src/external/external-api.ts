@@ -3,7 +3,7 @@ import { checkHttp, checkUnions, rejectUnknownOptions } from 'flotilla/internal'
 import { z } from 'zod';
 import type { ExternalApiOptions, ExternalSettings } from './options.ts';
 
-const Url = z
+export const Url: z.ZodURL = z
 	.url({ protocol: /^https?$/ })
 	.regex(/^[^@?#]+$/, 'Expected a URL without credentials, query and fragment');
 const Token = z.string().regex(/^[ -~]+$/, 'Expected printable ASCII');

@@ -22,9 +22,9 @@ export class GrpcClient implements ExternalClient {
 	readonly #methods: ReadonlyMap<string, MethodTypes>;
 
 	constructor(endpoint: Endpoint) {
-		const { contract, url } = endpoint;
+		const { contract, url, lock } = endpoint;
 		const { origin, pathname } = new URL(url);
-		const { methods } = grpcService(contract, [...contract.operations.values()]);
+		const { methods } = grpcService(contract, [...contract.operations.values()], lock);
 		this.#endpoint = endpoint;
 		this.#basePath = pathname === '/' ? '' : pathname;
 		this.#connection = new GrpcConnection(origin);

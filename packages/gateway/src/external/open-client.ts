@@ -16,7 +16,7 @@ import type { ExternalApiOptions, ExternalSettings } from './options.ts';
 /** @throws {FlotillaError} `FLOTILLA_CONFIGURATION`, `FLOTILLA_CONTRACT_INVALID` */
 export async function openClient(
 	contract: Contract,
-	options: ExternalApiOptions,
+	options: ExternalApiOptions & Pick<Endpoint, 'lock'>,
 	{ url, token }: ExternalSettings,
 ): Promise<ExternalClient> {
 	const isRouted = contract.operations.values().every(({ http }) => http !== undefined);
@@ -32,6 +32,7 @@ export async function openClient(
 		contract,
 		url: withoutPrefix(url.replace(/\/+$/, ''), contract),
 		responseBytes,
+		lock: options.lock,
 		headersOf: (request) => headersOf(request, credentials, headers),
 	};
 	if (protocol === 'http') return new (await import('./http-client.ts')).HttpClient(endpoint);

@@ -11,7 +11,7 @@ import type { LogEvent } from '../events/model/event.ts';
 import type { ExternalEvent } from './definition.ts';
 
 /** `orders.v1.placed` for `orders@1/placed`. */
-function cloudEventType(address: string): string {
+export function cloudEventType(address: string): string {
 	return address.replace('@', '.v').replace('/', '.');
 }
 

@@ -3,6 +3,7 @@ import type { EventType } from '../../contract/compile-events.ts';
 import { storedJson } from '../../contract/stored-json.ts';
 import { isSchemaVersion, schemaVersionOf, type Upcast, upcast } from '../../contract/upcast.ts';
 import { errorText } from '../../errors/error-text.ts';
+import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { BrokerMessage } from '../../host/broker.ts';
 import { formatLimits } from '../../host/format-limits.ts';
 import type { Limits } from '../../limits.ts';
@@ -59,6 +60,12 @@ export function evaluate(
 	} catch (error) {
 		return { kind: 'failed', error: printable(errorText(error)) };
 	}
+}
+
+/** @throws {FlotillaError} `FLOTILLA_INPUT_INVALID`, for a sender that waits. */
+export function unlessFailed(verdict: Verdict): Verdict {
+	if (verdict.kind !== 'failed') return verdict;
+	throw new FlotillaError('FLOTILLA_INPUT_INVALID', `The event was not emitted. ${verdict.error}`);
 }
 
 function trustedTenant(

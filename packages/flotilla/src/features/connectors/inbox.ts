@@ -15,7 +15,7 @@ import { workLimits } from '../../work/limits.ts';
 import type { UnitOfWork } from '../../work/unit-of-work.ts';
 import type { Emission } from '../events/runner/emission.ts';
 import type { Inbound } from './definition.ts';
-import { evaluate, type Verdict } from './evaluate.ts';
+import { evaluate, unlessFailed, type Verdict } from './evaluate.ts';
 import { connectorLimits } from './limits.ts';
 
 export interface InboxParts {
@@ -47,6 +47,7 @@ interface Evaluated {
 /** The database of an inbound connector. One transaction moves the cursor, records the ids and emits the events. */
 export class Inbox {
 	readonly #parts: InboxParts;
+	#accepted = 0;
 
 	constructor(parts: InboxParts) {
 		this.#parts = parts;
@@ -94,20 +95,59 @@ export class Inbox {
 	}
 
 	async #move(after: string | undefined, evaluated: readonly Evaluated[]): Promise<boolean> {
-		const { inbound, host, unit } = this.#parts;
+		const { inbound } = this.#parts;
 		const { cursor } = (evaluated.at(-1) as Evaluated).message;
 		const outcomes = await this.#enter(evaluated, async (t) => {
 			const { changes } = await (after === undefined
 				? t.run`insert into feed_cursors (topic, place) values (${inbound.topic}, ${cursor}) on conflict (topic) do nothing`
 				: t.run`update feed_cursors set place = ${cursor} where topic = ${inbound.topic} and place = ${after}`);
 			if (changes === 0) return false;
-			await t.run`
-				delete from feed_seen where digest in (
-					select digest from feed_seen where at_ms < ${host.clock.wallMs() - platformRetentionMs(unit.limits)}
-					limit ${workLimits.sweepBatchSize})`;
+			await this.#sweep(t);
 			return true;
 		});
 		return outcomes.length > 0;
+	}
+
+	/** Takes messages that have no cursor. `claim` runs in each of their transactions, and throws to roll it back. */
+	async takeClaimed(
+		messages: readonly BrokerMessage[],
+		claim: (t: Writer, messages: readonly BrokerMessage[]) => Promise<void>,
+	): Promise<void> {
+		await inTransactions(this.#evaluate(messages), async (batch) => {
+			await this.#enter(batch, async (t) => {
+				await claim(
+					t,
+					batch.map(({ message }) => message),
+				);
+				await this.#sweep(t);
+				return true;
+			});
+			return true;
+		});
+	}
+
+	/**
+	 * Takes a message whose sender waits, and so learns of a failure in place of an operator.
+	 *
+	 * @throws {FlotillaError} `FLOTILLA_INPUT_INVALID`
+	 */
+	async accept(message: BrokerMessage): Promise<void> {
+		const { inbound, unit } = this.#parts;
+		const evaluated = [{ message, verdict: unlessFailed(evaluate(inbound, message, unit.limits)) }];
+		// Concurrent transactions that sweep the same rows conflict, so few of them do.
+		const sweeps = this.#accepted++ % Math.ceil(workLimits.sweepBatchSize / 2) === 0;
+		await this.#enter(evaluated, async (t) => {
+			if (sweeps) await this.#sweep(t);
+			return true;
+		});
+	}
+
+	async #sweep(t: Writer): Promise<void> {
+		const { host, unit } = this.#parts;
+		await t.run`
+			delete from feed_seen where digest in (
+				select digest from feed_seen where at_ms < ${host.clock.wallMs() - platformRetentionMs(unit.limits)}
+				limit ${workLimits.sweepBatchSize})`;
 	}
 
 	/**

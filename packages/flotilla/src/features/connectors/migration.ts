@@ -17,3 +17,19 @@ create table feed_rejected (
 );
 `,
 };
+
+/** The table into which the server of an external service inserts its events. Its columns are a public interface. */
+export const outboxMigration: Migration = {
+	name: '0001-outbox',
+	sql: `
+create table outbox (
+	position bigint generated always as identity primary key,
+	id uuid not null default gen_random_uuid(),
+	type text not null,
+	data jsonb not null,
+	tenant text,
+	traceparent text,
+	schema_version integer
+);
+`,
+};

@@ -91,7 +91,7 @@ export function subscriptionsOf(parts: SubscriptionParts): ReadonlyMap<string, S
 			});
 			subscribed.set(type.address, {
 				type,
-				handler: respectingErasure(type, handler),
+				handler: service.server ? handler : respectingErasure(type, handler),
 				activity,
 				retry,
 			});
@@ -108,7 +108,7 @@ export function subscriptionsOf(parts: SubscriptionParts): ReadonlyMap<string, S
 	return new Map(
 		[...subscribed].map(([address, { retry, type }]) => [
 			address,
-			{ ...subscriber, retry, isRecorded: type.reach === 'durable' },
+			{ ...subscriber, retry, isRecorded: type.reach === 'durable' && !service.server },
 		]),
 	);
 }
@@ -211,6 +211,12 @@ async function deliver(
 			...fields,
 		});
 	try {
+		if (service.server !== undefined) {
+			// The server drops duplicates in its own transaction.
+			const sent = withoutPersonalFields(type, inCurrentVersion(type, event));
+			await runInContext(context, handler, sent as never, undefined as never);
+			return ended('ok');
+		}
 		const data = await readData(type, event);
 		const { id, emittedAtMs } = event;
 		if (type.reach === 'every instance') {

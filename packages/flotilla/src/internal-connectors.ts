@@ -1,0 +1,11 @@
+// The part of `flotilla/internal` that only an app with an external service loads.
+
+export type { CallContext } from './call/call-context.ts';
+export type { EventType } from './contract/compile-events.ts';
+export { toCloudEvent } from './features/connectors/cloud-event.ts';
+export { checkEvent, EventIntake } from './features/connectors/event-intake.ts';
+export { failedMessages } from './features/connectors/failed-messages.ts';
+export { inboundMigration, outboxMigration } from './features/connectors/migration.ts';
+export { durableEvent } from './features/connectors/outbound.ts';
+export type { LogEvent } from './features/events/model/event.ts';
+export type { AnyImplementation } from './service/service.ts';

@@ -1,0 +1,3 @@
+// For `flotilla contract check`.
+
+export { type CheckResult, checkServer } from './sidecar/check-server.ts';

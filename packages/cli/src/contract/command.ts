@@ -1,4 +1,5 @@
 import { Argument, type Command, Option } from 'commander';
+import type { CheckArguments } from './check.ts';
 import type { ExportArguments, Format } from './export.ts';
 import type { ImportArguments } from './import/import.ts';
 import type { DiffArguments, LockArguments } from './lock.ts';
@@ -15,6 +16,7 @@ export function addContract(cli: Command): void {
 	addExport(contract);
 	addLock(contract);
 	addDiff(contract);
+	addCheck(contract);
 }
 
 function addImport(contract: Command): void {
@@ -62,6 +64,12 @@ function addExport(contract: Command): void {
 			).conflicts('out'),
 		)
 		.option('--contract <NAME>', 'export only this one, such as orders or orders@1')
+		.addOption(
+			new Option(
+				'--server <SERVICE>',
+				'export everything that the server of this external service implements',
+			).conflicts('contract'),
+		)
 		.option('--title <TITLE>', 'the title of the API (default: the name of the app)')
 		.option('--version <VERSION>', 'the version of the API (default: 1.0.0)')
 		.addHelpText('after', EXAMPLES)
@@ -103,6 +111,31 @@ function addDiff(contract: Command): void {
 			process.exit(await diff(old, now, options));
 		});
 }
+
+function addCheck(contract: Command): void {
+	contract
+		.command('check')
+		.description('Check the server of an external service against its contract')
+		.argument('<SERVICE>', 'the name of the service')
+		.argument('[APP]', 'a module that exports it or its app, or the directory of an app')
+		.option('--url <URL>', 'a running server, with its token in SIDECAR_TOKEN (default: start one)')
+		.option('--events-url <URL>', 'where a running gRPC server takes events')
+		.option('--listen <HOST:PORT>', 'where a running server reaches its sidecar')
+		.option('--json', 'print each check as JSON')
+		.addHelpText('after', CHECK_EXAMPLES)
+		.action(async (service: string, path: string | undefined, options: CheckArguments) => {
+			const { check } = await import('./check.ts');
+			process.exit(await check(service, path, options));
+		});
+}
+
+const CHECK_EXAMPLES = `
+Examples:
+  flotilla contract check billing
+  flotilla contract check billing --url http://127.0.0.1:8000 --listen 127.0.0.1:8001
+
+It runs commands and delivers events, so give the server a database for tests.
+Exit codes: 0 no check has failed, 1 a check has failed, 2 there is no such service`;
 
 const IMPORT_EXAMPLES = `
 Examples:

@@ -20,6 +20,7 @@ export interface ExportArguments {
 	readonly out?: string;
 	readonly check?: string;
 	readonly contract?: string;
+	readonly server?: string;
 	readonly title?: string;
 	readonly version?: string;
 }
@@ -38,10 +39,12 @@ const VERSION = '1.0.0';
 export async function exportContracts(
 	format: Format,
 	path: string | undefined,
-	{ out, check, contract, title, version }: ExportArguments,
+	{ out, check, contract, server, title, version }: ExportArguments,
 ): Promise<number> {
 	const found = await findContracts(path);
-	const contracts = chosen(found.contracts, contract);
+	const served =
+		server && (await import('./check.ts')).externalServiceOf(found.services, server).server;
+	const contracts = served ? [served.contract] : chosen(found.contracts, contract);
 	if (format === 'proto') {
 		const { exportedProto } = await import('./export-proto.ts');
 		const text = exportedProto(contracts, readLock(lockPath(found.directory)));
@@ -51,7 +54,7 @@ export async function exportContracts(
 		title: title ?? found.name,
 		version: version ?? VERSION,
 		contracts,
-		...(format === 'openapi' && (await asServed(contracts, path))),
+		...(format === 'openapi' && !served && (await asServed(contracts, path))),
 	});
 	if (check !== undefined) return compare(check, document, JSON.parse);
 	return emit(`${JSON.stringify(document, undefined, 2)}\n`, out);

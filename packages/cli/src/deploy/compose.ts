@@ -22,6 +22,7 @@ import {
 	USER,
 	variablesOf,
 } from './release.ts';
+import { imagesOf, type Server, serverVariables, sidecarVariables, variableOf } from './servers.ts';
 
 /** Describes the fewest instances of each process for Docker Compose, which does not scale. */
 export function composeFiles(release: Release): Files {
@@ -29,6 +30,10 @@ export function composeFiles(release: Release): Files {
 	const registry = registryOf(release);
 	const migrate = { ...containerOf(release), command: commandOf(release, 'migrate') };
 	const services = groups.map((group) => [hostOf(release, group), serviceOf(release, group)]);
+	for (const group of groups) {
+		for (const server of imagesOf(release.servers, group))
+			services.push([hostsOf(release, group, server).server, serverOf(release, group, server)]);
+	}
 	const volumes = groups
 		.filter((group) => keepsData(release, group))
 		.map(({ name }) => [`${name}-data`, {}]);
@@ -76,6 +81,7 @@ function containerOf(release: Release, group?: ProcessGroup) {
 function serviceOf(release: Release, group: ProcessGroup): object {
 	const container = containerOf(release, group);
 	const alias = shardsHostOf(release, group);
+	const servers = imagesOf(release.servers, group);
 	const run = commandOf(release, 'run').join(' ');
 	return {
 		...container,
@@ -85,6 +91,7 @@ function serviceOf(release: Release, group: ProcessGroup): object {
 			...container.environment,
 			...variablesOf(release, group),
 			...operationsVariables(release, group),
+			...Object.assign({}, ...servers.map((one) => sidecarVariables(one, hostsOf(release, group, one)))),
 		},
 		...(group.hasGateway && {
 			// Operators reach the whole app through the gateway's operations port, on this machine or through an SSH tunnel.
@@ -105,8 +112,37 @@ function serviceOf(release: Release, group: ProcessGroup): object {
 		restart: 'unless-stopped',
 		stop_grace_period: `${release.stopSeconds}s`,
 		deploy: {
-			// Only one container can publish a port, or lock a volume.
-			replicas: group.hasGateway || keepsData(release, group) ? 1 : group.min,
+			replicas: replicasOf(release, group),
+			resources: { limits: { memory: `${group.memoryMiB}M` } },
+		},
+	};
+}
+
+/** Only one container can publish a port, or lock a volume. */
+function replicasOf(release: Release, group: ProcessGroup): number {
+	return group.hasGateway || keepsData(release, group) ? 1 : group.min;
+}
+
+function hostsOf(release: Release, group: ProcessGroup, { service }: Server) {
+	return { server: hostOf(release, { name: `${service}-server` }), sidecar: hostOf(release, group) };
+}
+
+/** The health check of its sidecar covers it, because its image may have no program for one. */
+function serverOf(release: Release, group: ProcessGroup, server: Server): object {
+	return {
+		...containerOf(release),
+		image: server.image,
+		env_file: [{ path: `${server.service}.env`, required: false }],
+		environment: {
+			...serverVariables(server, hostsOf(release, group, server)),
+			SIDECAR_TOKEN: fromEnvFile(variableOf(server, 'TOKEN'), true),
+		},
+		...(release.storage === 'postgres' && {
+			depends_on: { migrate: { condition: 'service_completed_successfully' } },
+		}),
+		restart: 'unless-stopped',
+		deploy: {
+			replicas: replicasOf(release, group),
 			resources: { limits: { memory: `${group.memoryMiB}M` } },
 		},
 	};

@@ -83,6 +83,12 @@ export async function deploy(
 			`Replicated databases need several machines, but ${target} runs on one. Use --storage sqlite or postgres.`,
 		);
 	}
+	const imaged = release.servers.find(({ image, hasCommand }) => image && !hasCommand);
+	if (target === 'systemd' && imaged !== undefined) {
+		throw new UsageError(
+			`systemd runs no image, so the external service '${imaged.service}' needs a \`command\`. Nothing was written.`,
+		);
+	}
 	checkMesh(target, opened);
 	await checkStart(opened, inputs);
 	const makers = {

@@ -20,6 +20,7 @@ import {
 import type { App } from 'flotilla';
 import { namesFile, storesSecrets } from 'flotilla/internal';
 import { LAUNCHER } from '../build/layout.ts';
+import { imagesOf, type Server, serversOf, variableOf } from './servers.ts';
 
 /** Everything that the files of a deployment are made from. It holds no secret. */
 export interface Release {
@@ -44,6 +45,8 @@ export interface Release {
 	readonly mesh: MeshPolicy | undefined;
 	/** The services that run externally, with their configured addresses. */
 	readonly elsewhere: Readonly<Record<string, readonly object[]>>;
+	/** The servers of its external services. */
+	readonly servers: readonly Server[];
 	/** The addresses and subnets of the proxies in front of the gateway. They need no quotes. */
 	readonly trustedProxies: readonly string[];
 	/** How long a process may take to stop. It follows `limits.drainMs`. */
@@ -124,6 +127,7 @@ export function releaseOf(
 		groups,
 		mesh: mesh?.policy,
 		elsewhere: Object.fromEntries(elsewhere),
+		servers: serversOf(app, groups, reject),
 		trustedProxies,
 		idleLingerMs: settings.limits?.idleLingerMs ?? 5_000,
 		stopSeconds: Math.ceil(stopTimeoutOf(settings) / 1_000),
@@ -195,7 +199,7 @@ export function registryOf(release: Release): string | undefined {
 /** Returns the variables that an operator must provide. @param group Only those that its processes need. */
 export function secretsOf(
 	release: Release,
-	group?: Pick<ProcessGroup, 'shard'>,
+	group?: Pick<ProcessGroup, 'shard' | 'services'>,
 ): readonly string[] {
 	const shards = release.shardsWithUrls.filter((one) => !group || one === group.shard?.number);
 	const { storage, hasOwnDatabases, needsEncryptionKey, mesh } = release;
@@ -205,6 +209,7 @@ export function secretsOf(
 		...(storage === 'postgres' && !hasOwnDatabases ? ['FLOTILLA_DATABASE'] : []),
 		...shards.map(shardVariable),
 		...(needsEncryptionKey ? ['FLOTILLA_ENCRYPTION_KEY'] : []),
+		...(group ? imagesOf(release.servers, group) : []).map((one) => variableOf(one, 'TOKEN')),
 	];
 }
 

@@ -17,7 +17,7 @@ export interface App {
 	readonly '~flotilla': 'app';
 	readonly name: string;
 	readonly services: readonly Service[];
-	/** The contracts of services that other apps run, such as one in another language. */
+	/** The contracts of services that other apps run. */
 	readonly external: readonly Contract[];
 	/** The servers that its services call over HTTP or gRPC. */
 	readonly externalApis: readonly ExternalApi[];

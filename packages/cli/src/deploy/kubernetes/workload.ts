@@ -13,6 +13,7 @@ import {
 	USER,
 	variablesOf,
 } from '../release.ts';
+import { imagesOf, type Server, serverVariables, sidecarVariables, variableOf } from '../servers.ts';
 import {
 	head,
 	labelsOf,
@@ -26,6 +27,8 @@ import { joinVariables, joinVolumes } from './mesh-join.ts';
 
 /** How long a gateway keeps serving after its pod was deleted, until the Gateway has noticed. */
 const LEAVE_SECONDS = 5;
+
+const IN_POD = { server: '127.0.0.1', sidecar: '127.0.0.1' };
 
 export const POD: object = {
 	automountServiceAccountToken: false,
@@ -103,6 +106,7 @@ export function migrationJob(owner: Owner): object {
 
 function podOf(placed: Placed): object {
 	const { release, group } = placed;
+	const servers = imagesOf(release.servers, group);
 	const services = meshNamesOf(group).map((name) => [`flotilla.service/${name}`, 'true']);
 	return {
 		metadata: {
@@ -122,9 +126,11 @@ function podOf(placed: Placed): object {
 					labelSelector: { matchLabels: labelsOf(placed) },
 				},
 			],
+			...(servers.length > 0 && { initContainers: servers.map((one) => serverOf(placed, one)) }),
 			containers: [processOf(placed)],
 			volumes: [
 				scratch('tmp'),
+				...servers.map(({ service }) => scratch(`${service}-tmp`)),
 				...(keepsData(release, group) ? [] : [scratch('data')]),
 				...joinVolumes(release),
 				...(registryOf(release)
@@ -145,6 +151,7 @@ function processOf(placed: Placed): object {
 		...(group.hasGateway && { FLOTILLA_LIMITS_IDLE_LINGER_MS: `${release.idleLingerMs}` }),
 		...addressesOf(placed),
 		...joinVariables(release),
+		...(Object.assign({}, ...imagesOf(release.servers, group).map((one) => sidecarVariables(one, IN_POD))) as object),
 	});
 	return {
 		...container,
@@ -169,6 +176,30 @@ function processOf(placed: Placed): object {
 				? [{ name: 'registry', mountPath: posix.dirname(REGISTRY_FILE) }]
 				: []),
 		],
+	};
+}
+
+/** An init container that restarts begins before the process, and ends after its last call. */
+function serverOf({ release, group }: Placed, server: Server): object {
+	const { service, image, isGrpc, ports } = server;
+	const check = isGrpc
+		? { tcpSocket: { port: ports.own } }
+		: { httpGet: { path: '/health', port: ports.own } };
+	const token = { secretKeyRef: { name: release.app, key: variableOf(server, 'TOKEN') } };
+	return {
+		...containerOf(release, group),
+		name: `${service}-server`,
+		image,
+		restartPolicy: 'Always',
+		// The secret of the app would let it call as anybody.
+		envFrom: [{ secretRef: { name: `${release.app}-${service}`, optional: true } }],
+		env: [
+			...Object.entries(serverVariables(server, IN_POD)).map(([name, value]) => ({ name, value })),
+			{ name: 'SIDECAR_TOKEN', valueFrom: token },
+		],
+		startupProbe: { ...check, periodSeconds: 2, timeoutSeconds: 5, failureThreshold: 60 },
+		livenessProbe: { ...check, periodSeconds: 5, timeoutSeconds: 5, failureThreshold: 6 },
+		volumeMounts: [{ name: `${service}-tmp`, mountPath: '/tmp' }],
 	};
 }
 

@@ -29,7 +29,9 @@ export async function check(
 	if (given.url === undefined && service.server?.command === undefined)
 		throw new UsageError(`'${name}' has no \`command\`. Start its server, and pass --url.`);
 	if (given.url !== undefined && settings.token === undefined)
-		throw new UsageError('--url needs the variable SIDECAR_TOKEN that the server was started with.');
+		throw new UsageError(
+			'--url needs the variable SIDECAR_TOKEN that the server was started with.',
+		);
 	const { issues } = (await service.settings?.['~standard'].validate(settings)) ?? {};
 	if (issues !== undefined)
 		throw new UsageError(issues.map(({ path, message }) => `${path}: ${message}.`).join(' '));

@@ -91,7 +91,10 @@ function serviceOf(release: Release, group: ProcessGroup): object {
 			...container.environment,
 			...variablesOf(release, group),
 			...operationsVariables(release, group),
-			...Object.assign({}, ...servers.map((one) => sidecarVariables(one, hostsOf(release, group, one)))),
+			...Object.assign(
+				{},
+				...servers.map((one) => sidecarVariables(one, hostsOf(release, group, one))),
+			),
 		},
 		...(group.hasGateway && {
 			// Operators reach the whole app through the gateway's operations port, on this machine or through an SSH tunnel.
@@ -124,7 +127,10 @@ function replicasOf(release: Release, group: ProcessGroup): number {
 }
 
 function hostsOf(release: Release, group: ProcessGroup, { service }: Server) {
-	return { server: hostOf(release, { name: `${service}-server` }), sidecar: hostOf(release, group) };
+	return {
+		server: hostOf(release, { name: `${service}-server` }),
+		sidecar: hostOf(release, group),
+	};
 }
 
 /** The health check of its sidecar covers it, because its image may have no program for one. */

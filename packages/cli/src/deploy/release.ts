@@ -209,7 +209,7 @@ export function secretsOf(
 		...(storage === 'postgres' && !hasOwnDatabases ? ['FLOTILLA_DATABASE'] : []),
 		...shards.map(shardVariable),
 		...(needsEncryptionKey ? ['FLOTILLA_ENCRYPTION_KEY'] : []),
-		...(group ? imagesOf(release.servers, group) : []).map((one) => variableOf(one, 'TOKEN')),
+		...imagesOf(release.servers, group).map((one) => variableOf(one, 'TOKEN')),
 	];
 }
 

@@ -44,10 +44,10 @@ export function serversOf(
 /** The servers with an image that run beside a group, or beside any. */
 export function imagesOf(
 	servers: readonly Server[],
-	group?: Partial<Pick<ProcessGroup, 'services'>>,
+	group?: Pick<ProcessGroup, 'services'>,
 ): readonly Server[] {
 	return servers.filter(
-		({ image, service }) => image !== undefined && (!group || group.services?.includes(service)),
+		({ image, service }) => image !== undefined && (!group || group.services.includes(service)),
 	);
 }
 
@@ -62,7 +62,9 @@ export function sidecarVariables(server: Server, hosts: Hosts): Readonly<Record<
 	const listens = hosts.sidecar === '127.0.0.1' ? hosts.sidecar : '0.0.0.0';
 	return {
 		[variableOf(server, 'URL')]: `http://${hosts.server}:${own}`,
-		...(server.isGrpc && { [variableOf(server, 'EVENTS_URL')]: `http://${hosts.server}:${events}` }),
+		...(server.isGrpc && {
+			[variableOf(server, 'EVENTS_URL')]: `http://${hosts.server}:${events}`,
+		}),
 		[variableOf(server, 'LISTEN')]: `${listens}:${sidecar}`,
 	};
 }

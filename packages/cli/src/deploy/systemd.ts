@@ -22,7 +22,7 @@ After=network-online.target
 [Service]
 # The project, after \`npm ci --omit=dev\`.
 WorkingDirectory=/opt/${app}
-# Mode 0600, with ${secretsOf(release).join(', ')}.
+# Mode 0600, with ${secretsOf({ ...release, servers: [] }).join(', ')}.
 EnvironmentFile=/etc/${app}.env
 Environment=NODE_ENV=production FLOTILLA_DATA=%S/${app}/data${proxies.join('')}
 ${storage === 'postgres' ? migrate : ''}ExecStart=${instances === 1 ? `${line('run')} --cpus ${groups[0]?.cpus}` : line('up')}

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { externalService } from '@flotilla/gateway/external-service';
 import { type MeshPolicy, mesh } from '@flotilla/mesh';
 import { readConfig } from '@flotilla/server';
 import { HTTPRoute } from '@kubernetes-models/gateway-api/gateway.networking.k8s.io/v1/HTTPRoute';
@@ -39,7 +40,16 @@ const inMesh = {
 	}),
 	mesh: mesh({ domain: 'shop.internal', allow: [] }),
 };
+const words = app('texts', [
+	externalService(contract('words', { version: 1 }), { image: 'words:1' }),
+]);
+const external = releaseOn(
+	'postgres',
+	{ gateway: { serve: [] }, back: { serve: ['words'], instances: 3 } },
+	words,
+);
 const all = [
+	external,
 	inMesh,
 	scaled,
 	releaseOn('sqlite', APART),
@@ -59,6 +69,40 @@ test('every manifest matches its published schema', async () => {
 		assert.throws(() => new Model({ ...object, metadata: { name: 7 } }).validate());
 	}
 	assert.equal(new Set(all.map(({ kind }) => kind)).size, 14);
+});
+
+test('the image of an external service runs beside each instance, and shares only a token with it', () => {
+	const pods = objectsOf(external).filter(({ kind }) => kind === 'Deployment');
+	const [gateway, back] = ['gateway', 'back'].map((name) =>
+		pods.map(({ spec }) => spec.template.spec).find((pod) => pod.serviceAccountName === name),
+	);
+	assert.doesNotMatch(JSON.stringify(gateway), /words-server|WORDS_/);
+	const variablesOf = ({ env = [] }: IContainer) =>
+		Object.fromEntries(env.map(({ name, value, valueFrom }) => [name, value ?? valueFrom]));
+	const [sidecar, server] = [back.containers[0], back.initContainers[0]].map(variablesOf);
+	assert.equal(sidecar?.WORDS_URL, `http://127.0.0.1:${server?.PORT}`);
+	assert.equal(server?.SIDECAR_URL, `http://${sidecar?.WORDS_LISTEN}`);
+	assert.deepEqual(server?.SIDECAR_TOKEN, { secretKeyRef: { name: 'texts', key: 'WORDS_TOKEN' } });
+	assert.deepEqual(sidecar?.WORDS_TOKEN, server?.SIDECAR_TOKEN);
+	assert.doesNotMatch(
+		JSON.stringify(back.initContainers),
+		/FLOTILLA_|"secretRef":\{"name":"texts"/,
+	);
+
+	const { services } = parse(composeFiles(external)['compose.yaml'] as string);
+	assert.partialDeepStrictEqual(services, {
+		'texts-back': {
+			environment: { WORDS_URL: 'http://texts-words-server:8100', WORDS_LISTEN: '0.0.0.0:8102' },
+		},
+		'texts-words-server': {
+			image: 'words:1',
+			environment: { PORT: '8100', SIDECAR_URL: 'http://texts-back:8102' },
+			deploy: { replicas: 3 },
+		},
+	});
+	assert.doesNotMatch(JSON.stringify(services['texts-words-server']), /FLOTILLA_|"\.env"/);
+	const threaded = { all: { cpus: 2 } };
+	assert.throws(() => releaseOn('postgres', threaded, words), /only one sidecar/);
 });
 
 test('pods request fractions of a core, and scale by their use of whole ones', () => {

@@ -13,7 +13,13 @@ import {
 	USER,
 	variablesOf,
 } from '../release.ts';
-import { imagesOf, type Server, serverVariables, sidecarVariables, variableOf } from '../servers.ts';
+import {
+	imagesOf,
+	type Server,
+	serverVariables,
+	sidecarVariables,
+	variableOf,
+} from '../servers.ts';
 import {
 	head,
 	labelsOf,
@@ -151,7 +157,10 @@ function processOf(placed: Placed): object {
 		...(group.hasGateway && { FLOTILLA_LIMITS_IDLE_LINGER_MS: `${release.idleLingerMs}` }),
 		...addressesOf(placed),
 		...joinVariables(release),
-		...(Object.assign({}, ...imagesOf(release.servers, group).map((one) => sidecarVariables(one, IN_POD))) as object),
+		...(Object.assign(
+			{},
+			...imagesOf(release.servers, group).map((one) => sidecarVariables(one, IN_POD)),
+		) as object),
 	});
 	return {
 		...container,
@@ -197,7 +206,7 @@ function serverOf({ release, group }: Placed, server: Server): object {
 			...Object.entries(serverVariables(server, IN_POD)).map(([name, value]) => ({ name, value })),
 			{ name: 'SIDECAR_TOKEN', valueFrom: token },
 		],
-		startupProbe: { ...check, periodSeconds: 2, timeoutSeconds: 5, failureThreshold: 60 },
+		startupProbe: { ...check, periodSeconds: 2, timeoutSeconds: 5, failureThreshold: 150 },
 		livenessProbe: { ...check, periodSeconds: 5, timeoutSeconds: 5, failureThreshold: 6 },
 		volumeMounts: [{ name: `${service}-tmp`, mountPath: '/tmp' }],
 	};

@@ -10,6 +10,7 @@ import {
 	isDeclaredError,
 	type OutputOf,
 	type Schema,
+	type Service,
 	type StreamOf,
 } from 'flotilla';
 import {
@@ -78,6 +79,29 @@ export function withSimulatedApis(app: App): App {
 	});
 	const users = withResources(app, resourcesOf(app).map(simulatedResource));
 	return { ...app, ...users, externalApis: app.externalApis.map(simulated) };
+}
+
+/** Lets the external services of an app send their calls to doubles. They get no events, and emit none. */
+export function withSimulatedServers(app: App): App {
+	if (!app.services.some(({ server }) => server)) return app;
+	const simulated = (service: Service): Service => {
+		const { server, settings } = service;
+		if (server === undefined || settings === undefined) return service;
+		return {
+			...service,
+			settings: { '~standard': { ...settings['~standard'], validate: (value) => ({ value }) } },
+			migrations: [],
+			database: undefined,
+			implement: () => server.handlersThrough(clientOf(server.contract)),
+		};
+	};
+	return { ...app, services: app.services.map(simulated) };
+}
+
+/** The contracts of the external APIs and servers of an app, as their doubles implement them. */
+export function doubledContracts({ externalApis, services }: App): readonly Contract[] {
+	const servers = services.flatMap(({ server }) => server ?? []);
+	return [...externalApis, ...servers].map(({ contract }) => contract);
 }
 
 function clientOf(contract: Contract): ExternalClient {

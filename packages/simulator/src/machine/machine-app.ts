@@ -6,7 +6,7 @@ import type { Fleet, RunOptions } from 'flotilla/run';
 import type { OwnEngine } from '../database/embedded-storage.ts';
 import { loadApp, loadIncarnation } from '../modules/incarnation.ts';
 import type { LoadOptions } from '../modules/load-options.ts';
-import { withSimulatedApis } from './api-doubles.ts';
+import { withSimulatedApis, withSimulatedServers } from './api-doubles.ts';
 
 /** The app of a process, and the options to run it. */
 export interface MachineApp {
@@ -122,7 +122,8 @@ export async function clearPlatformCaches(load: LoadOptions): Promise<void> {
 
 function appOf(url: string, module: Readonly<Record<string, unknown>>): App {
 	const app = module.default as App | undefined;
-	if (typeof app?.name === 'string' && Array.isArray(app.services)) return app;
+	if (typeof app?.name === 'string' && Array.isArray(app.services))
+		return withSimulatedServers(app);
 	throw new TypeError(
 		`${url} has no app as its default export, such as \`export default app(…)\`.`,
 	);

@@ -76,8 +76,8 @@ export interface World extends AdminConnection {
 	double(origin: string, handler: WebHandler): void;
 
 	/**
-	 * Responds in place of an `externalApi` of the app, over the simulated network. A command runs for each request that arrives,
-	 * unless it has `deduplicatedBy`. Returns the name of its machine, for `faults.partition`.
+	 * Responds in place of an `externalApi`, or of the server of an `externalService`, over the simulated network. A command of
+	 * an API runs for each request that arrives, unless it has `deduplicatedBy`. Returns the name of its machine, for `faults.partition`.
 	 *
 	 * @throws {TypeError} The app has no such external API, or the contract lacks one of the operations.
 	 * @example

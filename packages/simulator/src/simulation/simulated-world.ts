@@ -18,7 +18,7 @@ import {
 import { faultScope } from '../kernel/fault-decisions.ts';
 import { type Kernel, runAs, type SimulatedProcess } from '../kernel/kernel.ts';
 import { type MachineClock, MachineProcess, traced } from '../kernel/process.ts';
-import { type AnyApiHandlers, addApiDouble } from '../machine/api-doubles.ts';
+import { type AnyApiHandlers, addApiDouble, doubledContracts } from '../machine/api-doubles.ts';
 import { FleetOfMachines } from '../machine/fleet-of-machines.ts';
 import { LogBook } from '../machine/logs.ts';
 import type { Role } from '../machine/machine.ts';
@@ -446,12 +446,13 @@ export class SimulatedWorld implements World {
 			this.#doubles.add(server, handlers as WebHandler);
 			return { machine: server };
 		}
-		if (!this.#parts.app.externalApis.some(({ contract }) => contract.name === server.name)) {
+		const served = doubledContracts(this.#parts.app).find(({ name }) => name === server.name);
+		if (served === undefined) {
 			throw new TypeError(
 				`The app has no externalApi() of '${server.name}'. To replace a service, list double() of 'flotilla/testing' in the app.`,
 			);
 		}
-		addApiDouble(this.#doubles, server, handlers as AnyApiHandlers);
+		addApiDouble(this.#doubles, served, handlers as AnyApiHandlers);
 		return { machine: originOf(server) };
 	}
 
@@ -491,7 +492,7 @@ export class SimulatedWorld implements World {
 				this.#oracles ? this.#oracles.reference.currentCall : running.log.callsBehind(run)[0],
 		});
 		const guesses = new GuessedDoubles(this.#doubles, observer.recording, responses);
-		for (const { contract } of app.externalApis) guesses.serveApi(contract, this.random);
+		for (const contract of doubledContracts(app)) guesses.serveApi(contract, this.random);
 		const host: WorkloadWorld = {
 			world: this,
 			app,

@@ -12,7 +12,7 @@ import { FLOTILLA, pathOf } from '../scaling/commands.ts';
 const root = pathOf('../../../');
 const shop = `${root}examples/shop/app/src`;
 
-/** The shop as five processes and the one in Python, with a control plane. The real commands start them. */
+/** The shop as six processes, of which one runs the server in Python, with a control plane. The real commands start them. */
 export class ShopProcesses extends AsyncDisposableStack {
 	/** The URL of the gateway. */
 	url = '';
@@ -25,7 +25,7 @@ export class ShopProcesses extends AsyncDisposableStack {
 	async start(certificateSeconds: number): Promise<void> {
 		const { directory } = (await openScratch(this, false)).scratch;
 		this.#directory = directory;
-		const [control = '', python = ''] = (await freePorts(2)).map((port) => `127.0.0.1:${port}`);
+		const [control = ''] = (await freePorts(1)).map((port) => `127.0.0.1:${port}`);
 		await this.changePolicy((policy) => policy);
 		// Without the rate limits, which would reject the load, and with the registry of the mesh.
 		const config = `import c from '${shop}/fleet.config.ts'; export default { app: '${shop}/fleet.ts', auth: c.auth, docs: false, logLevel: 'warn', port: 0 };`;
@@ -54,29 +54,8 @@ export class ShopProcesses extends AsyncDisposableStack {
 			`--serve=${serve}`,
 			`--data=${directory}/${serve}`,
 		];
-		const [{ environment }] = await Promise.all([
-			join('recommendations', [
-				'mesh',
-				'join',
-				'recommendations',
-				'--foreground',
-				`--out=${directory}/agent`,
-				`--listen=${python}`,
-			]),
-			...['users,wallets,cards', 'products', 'orders', 'payments'].map((services) =>
-				join(services, run(services)),
-			),
-		]);
-		await this.#spawn(
-			[
-				'python3',
-				'-B',
-				`${root}examples/shop/recommendations/main.py`,
-				`--listen=${python}`,
-				`--data=${directory}/python.sqlite`,
-			],
-			{ ...environment, FLOTILLA_TELEMETRY: 'off' },
-		);
+		const groups = ['users,wallets,cards', 'products', 'orders', 'payments', 'recommendations'];
+		await Promise.all(groups.map((services) => join(services, run(services))));
 		this.url = (await join('gateway', run('none'))).url;
 	}
 

@@ -1,107 +1,120 @@
-"""Recommends products that customers order together: a service of the shop in Python.
+"""Recommends products that customers order together: an ordinary HTTP server, and a service of the shop.
 
-docs/optional/other-languages.md explains it. Run it in the root of the repository, beside `flotilla up`.
+Flotilla starts it. docs/optional/other-languages.md explains its variables and headers.
 """
 
-import argparse
-import asyncio
-import logging
+import hmac
+import json
 import os
+import re
 import sqlite3
 import time
-from pathlib import Path
+from contextlib import closing
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from urllib.error import HTTPError
+from urllib.parse import unquote
+from urllib.request import ProxyHandler, Request, build_opener
 
-from flotilla import FlotillaError, Rejection, Service
-from mesh import Mesh
-
-parser = argparse.ArgumentParser(description="Serves recommendations to the shop.")
-parser.add_argument("--listen", default="127.0.0.1:7450", help="where the shop reaches it")
-parser.add_argument("--registry", default=".flotilla/shop.instances.json", help="where the shop lists its services")
-parser.add_argument("--data", default=".flotilla/recommendations.sqlite", help="its database")
-
-recommendations = Service("recommendations", version=1)
-database = None
+AUTHORIZATION = f"Bearer {os.environ['SIDECAR_TOKEN']}"
+DATABASE = os.path.join(os.environ["DATA_DIRECTORY"], "recommendations.sqlite")
 WEEK_SECONDS = 604_800
+SCHEMA = """
+pragma journal_mode = wal;
+create table if not exists seen (event_id text primary key, seen_at real not null) without rowid;
+create index if not exists seen_by_time on seen (seen_at);
+create table if not exists ordered (order_id text not null, sku text not null);
+create index if not exists ordered_by_order on ordered (order_id);
+create index if not exists ordered_by_sku on ordered (sku);
+"""
+
+# A proxy in the environment must not get the token.
+sidecar = build_opener(ProxyHandler({}))
 
 
-@recommendations.on("orders@1/placed")
-def placed(event):
-    order = event["data"]
-    skus = {line["sku"] for line in order["lines"]}
-    once(event, "insert into ordered (order_id, sku) values (?, ?)", [(order["orderId"], sku) for sku in skus])
+def apply(event):
+    """Commits an event together with its id, because it may come again."""
+    order, now = event["data"], time.time()
+    with closing(sqlite3.connect(DATABASE)) as database, database:
+        if database.execute("insert or ignore into seen values (?, ?)", (event["id"], now)).rowcount == 0:
+            return
+        database.execute("delete from seen where seen_at < ?", (now - WEEK_SECONDS,))
+        if event["type"] == "orders.v1.placed":
+            rows = {(order["orderId"], line["sku"]) for line in order["lines"]}
+            database.executemany("insert into ordered values (?, ?)", rows)
+        else:  # The order was rejected or cancelled.
+            database.execute("delete from ordered where order_id = ?", (order["orderId"],))
 
 
-@recommendations.on("orders@1/rejected")
-@recommendations.on("orders@1/cancelled")
-def undone(event):
-    once(event, "delete from ordered where order_id = ?", [(event["data"]["orderId"],)])
+def recommend(sku, headers):
+    with closing(sqlite3.connect(DATABASE)) as database:
+        found = database.execute(
+            """select other.sku, count(*) from ordered one join ordered other using (order_id)
+            where one.sku = ? and other.sku <> one.sku group by other.sku order by 2 desc, 1 limit 5""",
+            (sku,),
+        ).fetchall()
+    products = [(product(other, headers), orders) for other, orders in found]
+    return {"products": [{**one, "orders": orders} for one, orders in products if one]}
 
 
-def once(event, statement, rows):
-    """Commits an event together with its effect. The shop sends it again until it hears of the commit."""
-    with database:
-        now = time.time()
-        seen = database.execute("insert or ignore into seen (event_id, seen_at) values (?, ?)", (event["id"], now))
-        if seen.rowcount == 1:
-            database.executemany(statement, rows)
-            database.execute("delete from seen where seen_at < ?", (now - WEEK_SECONDS,))
-
-
-@recommendations.query("recommend", auth="public")
-async def recommend(value, call):
-    sku = value.get("sku") if isinstance(value, dict) else None
-    if not isinstance(sku, str):
-        raise FlotillaError("FLOTILLA_INPUT_INVALID", "The input needs a 'sku', which is a string.")
-    found = database.execute(
-        """select other.sku, count(*) from ordered one join ordered other using (order_id)
-        where one.sku = ? and other.sku <> one.sku group by other.sku order by 2 desc, 1 limit 5""",
-        (sku,),
-    ).fetchall()
-    products = await asyncio.gather(*(product(call, other) for other, _ in found))
-    return {"products": [{**one, "orders": orders} for one, (_, orders) in zip(products, found) if one]}
-
-
-async def product(call, sku):
-    try:
-        found = await call("products@1/get", {"sku": sku})
-        return {name: found[name] for name in ("sku", "name", "price")}
-    except Rejection:
-        return None  # It has left the catalogue.
-
-
-def open_database(path):
-    Path(path).parent.mkdir(parents=True, exist_ok=True)
-    opened = sqlite3.connect(path)
-    opened.executescript(
-        """pragma journal_mode = wal; pragma synchronous = full;
-        create table if not exists seen (event_id text primary key, seen_at real not null) without rowid;
-        create index if not exists seen_by_time on seen (seen_at);
-        create table if not exists ordered (order_id text not null, sku text not null);
-        create index if not exists ordered_by_order on ordered (order_id);
-        create index if not exists ordered_by_sku on ordered (sku);"""
+def product(sku, headers):
+    """Calls another service, within the trace and the deadline of the request."""
+    passed = {name: headers[name] for name in ("traceparent", "flotilla-timeout-ms") if name in headers}
+    request = Request(
+        f"{os.environ['SIDECAR_URL']}/call/products/get",
+        json.dumps({"sku": sku}).encode(),
+        {**passed, "authorization": AUTHORIZATION},
     )
-    return opened
+    try:
+        with sidecar.open(request) as response:
+            found = json.load(response)
+    except HTTPError as error:
+        if json.load(error)["code"] == "notFound":
+            return None  # It has left the catalogue.
+        raise
+    return {name: found[name] for name in ("sku", "name", "price")}
 
 
-def fleet_token():
-    """The secret of the fleet; without one, that of the shop's processes on this machine."""
-    shared = Path("~/.flotilla/shop/fleet-token").expanduser()
-    if "FLOTILLA_FLEET_TOKEN" in os.environ:
-        return os.environ["FLOTILLA_FLEET_TOKEN"]
-    if not shared.exists():
-        raise SystemExit(f"There is no {shared} yet. Start the shop's fleet first, or set FLOTILLA_FLEET_TOKEN.")
-    return shared.read_text().split("\n")[0]
+class Handler(BaseHTTPRequestHandler):
+    def do_GET(self):
+        try:
+            self.respond(*self.route())
+        except Exception as error:
+            is_outage = isinstance(error, HTTPError) and error.code > 500
+            self.respond(503 if is_outage else 500, {"detail": repr(error)})
+
+    do_POST = do_GET
+
+    def route(self):
+        body = self.rfile.read(int(self.headers.get("content-length", 0)))
+        line = f"{self.command} {self.path}"
+        if line == "GET /health":
+            return 200, {}
+        if not hmac.compare_digest(self.headers.get("authorization", "").encode(), AUTHORIZATION.encode()):
+            return 401, {}
+        if line == "POST /events":
+            apply(json.loads(body))
+            return 200, {}
+        if match := re.fullmatch(r"GET /v1/products/([^/]+)/recommendations", line):
+            return 200, recommend(unquote(match[1]), self.headers)
+        return 404, {}
+
+    def respond(self, status, value):
+        body = json.dumps(value).encode()
+        self.send_response(status)
+        self.send_header("content-type", "application/json")
+        self.send_header("content-length", str(len(body)))
+        self.end_headers()
+        self.wfile.write(body)
+
+    def log_request(self, *_):
+        """The sidecar has a span for each request."""
+
+
+class Server(ThreadingHTTPServer):
+    request_queue_size = 1024  # The events of different orders arrive at the same time.
 
 
 if __name__ == "__main__":
-    logging.basicConfig(level=logging.INFO, format="%(levelname)s %(message)s")
-    # The collector of `flotilla up`.
-    os.environ.setdefault("FLOTILLA_TELEMETRY", "http://127.0.0.1:4318")
-    given = parser.parse_args()
-    host, port = given.listen.rsplit(":", 1)
-    database = open_database(given.data)
-    if "FLOTILLA_MESH_DIR" in os.environ:
-        mesh = Mesh(os.environ["FLOTILLA_MESH_DIR"])
-        asyncio.run(recommendations.run(host, int(port), mesh.registry, None, mesh))
-    else:
-        asyncio.run(recommendations.run(host, int(port), given.registry, fleet_token()))
+    with closing(sqlite3.connect(DATABASE)) as opened:
+        opened.executescript(SCHEMA)
+    Server((os.environ["HOST"], int(os.environ["PORT"])), Handler).serve_forever()

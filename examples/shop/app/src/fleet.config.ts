@@ -1,6 +1,5 @@
 import type { Config } from '@flotilla/server';
 import { fallback, directory as storefront } from '@shop/storefront';
-import { staticRegistry } from 'flotilla/run';
 import { customerTokens } from './customer-tokens.ts';
 import { links } from './links.ts';
 
@@ -8,8 +7,6 @@ import { links } from './links.ts';
 export default {
 	app: './fleet.ts',
 	dataDir: '../../../../.flotilla',
-	// `python3 examples/shop/recommendations/main.py` listens there.
-	transport: { registry: staticRegistry({ recommendations: [{ host: '127.0.0.1', port: 7450 }] }) },
 	auth: { verifier: customerTokens },
 	graphql: { links },
 	rates: [

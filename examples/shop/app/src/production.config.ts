@@ -2,14 +2,12 @@ import type { Config } from '@flotilla/server';
 import fleet from './fleet.config.ts';
 import policy from './mesh.ts';
 
-const { transport: _, ...withoutPython } = fleet;
-
 /** An idle process uses a hundredth of a core. */
 const requestedCores = 0.1;
 
 /** The shop on PostgreSQL, which FLOTILLA_DATABASE names: for `flotilla up`, `deploy` and `capacity`. */
 export default {
-	...withoutPython,
+	...fleet,
 	app: './app.ts',
 	// The pods of the cluster's Gateway. FLOTILLA_TRUSTED_PROXIES overrides it; narrow it to your subnet.
 	trustedProxies: ['10.0.0.0/8'],

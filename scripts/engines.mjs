@@ -101,6 +101,13 @@ const ENGINES = {
 		// Another Python, without the package, may come first in PATH.
 		start: () => ({ environment: { FLOTILLA_GRPCIO: '/usr/bin/python3' } }),
 	},
+	psycopg: {
+		find: () => globSync('/usr/lib/python3/dist-packages/psycopg/__init__.py')[0],
+		install: () => apt('python3-psycopg'),
+		start: () => ({ environment: { FLOTILLA_PSYCOPG: '/usr/bin/python3' } }),
+	},
+	// The build with cgo would bring a C compiler.
+	go: { ...condaForge('go-nocgo', 'go'), start: addToPath },
 	grpcurl: {
 		...condaForge('grpcurl'),
 		start: (path) => ({ environment: { FLOTILLA_GRPCURL: path } }),

@@ -5,7 +5,7 @@ const sim = 'packages/flotilla/bin/flotilla.js sim';
 
 /** The arguments of Node for each command of a part. */
 const parts = {
-	tests: ['--run test:all -- --full'],
+	tests: ['scripts/engines.mjs go -- node --run test:all -- --full'],
 	cores: [
 		`${sim} --cores raft --random --seeds 10000`,
 		`${sim} --cores paxos --random --seeds 10000`,

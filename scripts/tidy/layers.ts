@@ -10,7 +10,7 @@ const REPLICATION = ['replication.ts', 'internal-replication.ts'];
 /** The optional features of the core, each with the only other files and layers that may import it. */
 const OPTIONAL: Readonly<Record<string, readonly string[]>> = {
 	'features/projections': ['projections.ts'],
-	'features/connectors': ['connectors.ts'],
+	'features/connectors': ['connectors.ts', 'internal-connectors.ts'],
 	'features/event-sourcing': ['event-sourcing.ts', 'testing'],
 	'features/locks': ['locks.ts'],
 	'features/crdt': ['crdt.ts'],

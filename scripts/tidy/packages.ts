@@ -14,7 +14,7 @@ const ROWS: readonly RegExp[] = [
 	/^packages\/simulator$/,
 	/^packages\/cli$/,
 	/^packages\/create$/,
-	/^examples\/(?:events|plain-shop|saas|vouchers|shop\/contracts)$/,
+	/^examples\/(?:events|go|plain-shop|saas|vouchers|shop\/contracts)$/,
 	/^examples\/shop\/(?!app$).+$/,
 	/^examples\/shop\/app$/,
 	/^benchmarks$/,

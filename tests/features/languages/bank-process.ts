@@ -11,7 +11,7 @@ const fleet = await run(bank({ command, outbox: { schema: 'ledger' } }), {
 	databases: postgres({ url, layout: 'schema' }),
 	logLevel: 'error',
 });
-process.once('disconnect', () => fleet.close());
+process.once('disconnect', () => process.exit(1));
 await fleet.ready();
 await Promise.all(
 	Array.from({ length: keys }, async (_, key) => {

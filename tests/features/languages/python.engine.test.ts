@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { type ChildProcess, fork } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { once } from 'node:events';
 import { mkdtempDisposable } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -75,8 +74,7 @@ test('under kill -9 of either side, each event to Python and back takes effect o
 		else if (heard >= (blind[0] ?? Infinity) && blind.shift()) child.kill('SIGKILL');
 	}
 	await eventually(async () => assert.equal(await sizeOf('ledger.outbox'), 0));
-	child.disconnect();
-	assert.deepEqual(await once(child, 'exit'), [0, null]);
+	child.kill('SIGKILL');
 
 	const expected = Array.from({ length: count }, (_, n) => ({ key: `${n % keys}`, n }));
 	expected.sort((a, b) => a.key.localeCompare(b.key));

@@ -15,6 +15,8 @@ type Context = NonNullable<ReturnType<typeof currentContext>>;
 /** The statuses by which a server or a proxy says that it cannot work now, whatever the request is. */
 const BUSY: readonly unknown[] = [408, 409, 429, 502, 503, 504, 'unavailable', 'resourceExhausted'];
 
+const UNSUCCESSFUL = ['FLOTILLA_EXTERNAL_FAILED', 'FLOTILLA_EXTERNAL_REJECTED'];
+
 export function isBusy(status: unknown): boolean {
 	return BUSY.includes(status);
 }
@@ -104,7 +106,7 @@ export function isRefused(error: unknown): boolean {
 /** A server that is down or busy is an unavailable instance. Any other failure is a bug, as in a handler. */
 function errorOf({ address, kind }: Operation, error: unknown): unknown {
 	if (isDeclaredError(error)) return error;
-	if (isFlotillaError(error) && !error.code.startsWith('FLOTILLA_EXTERNAL_')) return error;
+	if (isFlotillaError(error) && !UNSUCCESSFUL.includes(error.code)) return error;
 	const { status, body } = isFlotillaError(error) ? error.details : { status: undefined, body: '' };
 	if (status !== undefined && !isBusy(status))
 		return new Error(`The server of ${address} has responded with ${status}: ${body}`);

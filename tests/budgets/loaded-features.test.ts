@@ -10,6 +10,7 @@ const needed: Readonly<Record<string, readonly string[]>> = {
 	'flotilla/connectors': ['connectors'],
 	'flotilla/crdt': ['crdt'],
 	'flotilla/event-sourcing': ['event-sourcing'],
+	'flotilla/internal/connectors': ['connectors'],
 	'flotilla/internal/replication': ['consensus', 'consensus protocols', 'replication'],
 	'flotilla/internal/shards': ['shards'],
 	'flotilla/locks': ['locks'],

@@ -1,6 +1,8 @@
 // The part of `flotilla/internal` that only an app with an external service loads.
 
 export type { CallContext } from './call/call-context.ts';
+export { derivedKey } from './context/identity.ts';
+export { servicePrincipal } from './context/tenant-ids.ts';
 export type { EventType } from './contract/compile-events.ts';
 export { toCloudEvent } from './features/connectors/cloud-event.ts';
 export { checkEvent, EventIntake } from './features/connectors/event-intake.ts';

@@ -143,7 +143,7 @@ test('an event that its server rejects becomes failed work, and only its key wai
 		assert.deepEqual(taken, ['b2']);
 	});
 	isBroken = false;
-	await work.retry({ kind: 'event', id: String(failed?.id) });
+	await work.retry({ kind: 'event', id: String(failed?.id) }, { service: 'till' });
 	await eventually(async () => assert.deepEqual(taken, ['b2', 'a0', 'a1']));
 	const [{ line, headers, body }] = one.requests as [Request];
 	assert.deepEqual(
@@ -180,8 +180,10 @@ test('a server calls only what it needs, with its token and as itself', async ()
 	const who = (headers: object) => one.post('/call/till/who', undefined, headers);
 	const first = await who({ ...key, 'flotilla-principal': '{"subject":"admin"}' });
 	const principal = { issuer: 'flotilla', subject: 'ledger', scopes: [] };
-	assert.deepEqual(first.body, { id: first.body.id, peer: 'ledger', principal });
+	assert.deepEqual(first.body, { id: first.body.id, peer: 'ledger' });
 	assert.deepEqual(await who(key), first);
+	const guest = one.fleet.client(Till, { principal: undefined });
+	assert.notEqual((await guest.who({ idempotencyKey: 'k' })).id, first.body.id);
 	const other = await who({ ...key, 'flotilla-tenant': '%C3%A4' });
 	assert.deepEqual(other.body.principal, { ...principal, tenant: 'ä' });
 	const rejected = await Promise.all([

@@ -34,7 +34,9 @@ export const Till = contract('till', {
 	commands: {
 		note: { input: Note },
 		chargeLater: { input: z.object({ amount: z.int() }) },
-		who: { output: z.object({ id: z.string(), peer: z.string(), principal: z.unknown() }) },
+		who: {
+			output: z.object({ id: z.string(), peer: z.string(), principal: z.unknown().optional() }),
+		},
 	},
 	events,
 });

@@ -2,10 +2,10 @@ import { hash, timingSafeEqual } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { FlotillaError, isDeclaredError, type Principal, type Service } from 'flotilla';
+import { FlotillaError, isDeclaredError, type Service } from 'flotilla';
 import type { FeatureParts } from 'flotilla/feature';
 import { isTenant, type Operation, TraceContext } from 'flotilla/internal';
-import type { EventIntake } from 'flotilla/internal/connectors';
+import { derivedKey, type EventIntake, servicePrincipal } from 'flotilla/internal/connectors';
 import { idempotencyKeyOf } from '../idempotency-key.ts';
 import { isBug, problemOf } from '../problem.ts';
 import { parseStrictJson } from '../strict-json.ts';
@@ -20,6 +20,7 @@ export interface EndpointParts extends Pick<ServerProcessParts, 'log'> {
 
 type RequestHeaders = Readonly<Record<string, string>>;
 
+const ORIGIN = { kind: 'service' } as const;
 const setBy = 'fixed for a sidecar';
 const BOUNDS = { depth: { max: 100, setBy }, entries: { max: 1_000_000, setBy } };
 
@@ -97,7 +98,7 @@ export class SidecarEndpoint {
 		throw new FlotillaError('FLOTILLA_ROUTE_UNKNOWN', message);
 	}
 
-	/** The server acts as itself, whichever principal its own caller has. */
+	/** The server acts as itself, whichever principal its own caller has. Only a tenant needs a principal. */
 	#call(
 		operation: Operation,
 		request: {
@@ -114,19 +115,20 @@ export class SidecarEndpoint {
 			throw new FlotillaError('FLOTILLA_IDEMPOTENCY_KEY_INVALID', message);
 		}
 		const tenant = tenantOf(headers['flotilla-tenant']);
-		const principal: Principal = {
-			issuer: 'flotilla',
-			subject: this.#name,
-			...(tenant !== undefined && { tenant }),
-			scopes: [],
-		};
+		// A derived key is reserved, so neither a guest nor another server reaches its record.
+		const digest = hash(
+			'sha256',
+			JSON.stringify([this.#name, tenant, idempotencyKey]),
+			'base64url',
+		);
+		const keyed = isCommand && idempotencyKey !== undefined;
 		const input = body.length === 0 ? undefined : parseStrictJson(body, BOUNDS);
 		return this.#parts.invoke(operation, operation.input && (input ?? {}), {
-			principal,
+			principal: tenant === undefined ? undefined : servicePrincipal(this.#name, tenant),
 			peer: this.#name,
 			wire: true,
 			signal,
-			idempotencyKey: isCommand ? idempotencyKey : undefined,
+			...(keyed && { idempotencyKey: derivedKey(digest, ORIGIN), origin: ORIGIN }),
 			trace: TraceContext.parse(headers.traceparent, headers.tracestate),
 			timeoutMs: timeoutOf(headers['flotilla-timeout-ms']),
 		});

@@ -183,7 +183,7 @@ test('a server calls only what it needs, with its token and as itself', async ()
 	assert.deepEqual(first.body, { id: first.body.id, peer: 'ledger' });
 	assert.deepEqual(await who(key), first);
 	const guest = one.fleet.client(Till, { principal: undefined });
-	assert.notEqual((await guest.who({ idempotencyKey: 'k' })).id, first.body.id);
+	assert.notEqual((await guest.who(undefined, { idempotencyKey: 'k' })).id, first.body.id);
 	const other = await who({ ...key, 'flotilla-tenant': '%C3%A4' });
 	assert.deepEqual(other.body.principal, { ...principal, tenant: 'ä' });
 	const rejected = await Promise.all([

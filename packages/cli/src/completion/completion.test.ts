@@ -22,7 +22,13 @@ test('commands are completed, and those below a command', async () => {
 		names.map((command) => command.name()),
 	);
 	assert.deepEqual(await offered('flotilla ver'), ['verify']);
-	assert.deepEqual(await offered('flotilla contract '), ['import', 'export', 'lock', 'diff']);
+	assert.deepEqual(await offered('flotilla contract '), [
+		'import',
+		'export',
+		'lock',
+		'diff',
+		'check',
+	]);
 });
 
 test('options are those of the command that was typed', async () => {

@@ -357,3 +357,22 @@ test('a start rejects a file that cannot travel, and a bucket that cannot work',
 	assert.throws(() => file({ maxBytes: 0 }), /maxBytes is 0/);
 	assert.throws(() => file({ maxBytes: 1, types: ['pdf'] }), /media types/);
 });
+
+test('files follow their service into another process of the same machine', async () => {
+	using directory = mkdtempDisposableSync(join(tmpdir(), 'flotilla-files-'));
+	const appDir = directory.path;
+	const inProcess = async (dataDir: string) => {
+		const fleet = await run(office, { appDir, dataDir, logLevel: 'error' });
+		return Object.assign(fleet, {
+			documents: fleet.client(Documents, { principal: principalOf('acme') }),
+		});
+	};
+	const texts: string[] = [];
+	for (const name of ['.', 'processes/one', 'processes/two']) {
+		await using fleet = await inProcess(join(appDir, name));
+		await fleet.documents.save({ id: `${texts.length}`, content: new File([name], 'a.txt') });
+		texts.push(name);
+		for (const [id, text] of texts.entries())
+			assert.equal(await (await fleet.documents.content({ id: `${id}` })).text(), text);
+	}
+});

@@ -135,6 +135,7 @@ async function start(
 			lanes: options.lanes,
 			shard: ownShardOf(app, options),
 			codeVersion: options.codeVersion,
+			appDirectory: storage.appDirectory,
 			otherDirectories: storage.otherDirectories,
 			app,
 			middleware,

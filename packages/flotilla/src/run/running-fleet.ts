@@ -90,6 +90,7 @@ interface RunningFleetParts {
 	readonly host: Host;
 	readonly telemetry: Telemetry;
 	readonly directory: DataDirectory;
+	readonly appDirectory: string;
 	readonly otherDirectories: readonly string[];
 	/** Databases by name of the service. */
 	readonly databases: ReadonlyMap<string, Database>;
@@ -174,7 +175,7 @@ export class RunningFleet implements Fleet {
 			services.flatMap((service) => this.#unitOf(service, parts.encryptionKey)),
 		);
 		const calls = this.#calls;
-		const { broker, lockStore, lanes, codeVersion, otherDirectories } = parts;
+		const { broker, lockStore, lanes, codeVersion, appDirectory, otherDirectories } = parts;
 		const given = { app, services, units, host, telemetry, peers: this.#peers, broker, calls };
 		const features = createFeatures(
 			{
@@ -185,6 +186,7 @@ export class RunningFleet implements Fleet {
 				shard: parts.shard,
 				codeVersion,
 				directory: directory.path,
+				appDirectory,
 				otherDirectories,
 			},
 			{

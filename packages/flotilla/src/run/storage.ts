@@ -91,6 +91,11 @@ export class Storage {
 		this.#start = start;
 	}
 
+	/** The directory that the app's processes on this machine share. */
+	get appDirectory(): string {
+		return this.#start.directories.main.path;
+	}
+
 	/** The app's data directories on this machine, without that of this process. */
 	get otherDirectories(): readonly string[] {
 		const { all, own } = this.#start.directories;

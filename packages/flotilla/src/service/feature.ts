@@ -193,6 +193,8 @@ export interface FeatureParts {
 	readonly units: ReadonlyMap<string, UnitOfWork>;
 	/** The path of the data directory. */
 	readonly directory: string;
+	/** The directory that the app's processes on this machine share. Data in it follows a service to another process. Default: `directory`. */
+	readonly appDirectory?: string;
 	/** The data directories of the app's other processes on this machine, past and present. Do not write there. */
 	readonly otherDirectories?: readonly string[];
 	readonly host: Host;

@@ -62,14 +62,14 @@ class Sidecars implements FeatureInstance {
 	async load(): Promise<void> {
 		if (this.#settings.size === 0) return;
 		const { Sidecar } = await import('./sidecar.ts');
-		const { host, telemetry, calls, directory } = this.#parts;
+		const { host, telemetry, calls, directory, appDirectory = directory } = this.#parts;
 		for (const [service, settings] of this.#settings) {
 			const { name } = service.contract;
 			const intake = this.#intakeOf(service);
 			const sidecar = new Sidecar(service, {
 				settings,
 				clock: host.clock,
-				dataDirectory: `${directory}/${name}-server`,
+				dataDirectory: `${appDirectory}/${name}-server`,
 				log: (level, message, fields) =>
 					telemetry.log(level, message, { service: name, ...fields }),
 				emit: (message) => intake.emit(message),

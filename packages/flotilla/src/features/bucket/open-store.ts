@@ -34,6 +34,7 @@ export async function openStore(parts: FeatureParts): Promise<ObjectStore> {
 	const {
 		host: { objects },
 		directory,
+		appDirectory = directory,
 		units,
 		telemetry,
 	} = parts;
@@ -58,7 +59,7 @@ export async function openStore(parts: FeatureParts): Promise<ObjectStore> {
 			`The instances of '${shared}' share a database, so they must share its bucket too. Set BUCKET_URL to an S3 bucket, or to a directory that all of them see, such as file:///srv/files.`,
 		);
 	}
-	return objects.openDirectory(`${directory}/bucket`);
+	return objects.openDirectory(`${appDirectory}/bucket`);
 }
 
 function reject(message: string): never {

@@ -15,12 +15,14 @@ export async function readFleet(app: AdminConnection): Promise<FleetStatus> {
 	const nowMs = Date.now();
 	const { list, health } = adminClient(ProcessesAdmin, app);
 	const { status } = adminClient(ReplicationAdmin, app);
-	const patient = { timeoutMs: limits.healthMs };
+	const brief = { timeoutMs: limits.questionMs };
 	try {
-		const [{ items, failures }, checks, groups] = await Promise.all([
-			allPages((page) => list({}, page), { timeoutMs: limits.questionMs }),
-			allPages((page) => health({}, page), patient).catch(() => undefined),
-			allPages((page) => status({}, page), patient).catch(() => undefined),
+		const { items, failures } = await allPages((page) => list({}, page), brief);
+		// A health check may be slow, but a frozen process would keep the page empty for that whole time.
+		const wait = failures.length > 0 ? brief : { timeoutMs: limits.healthMs };
+		const [checks, groups] = await Promise.all([
+			allPages((page) => health({}, page), wait).catch(() => undefined),
+			allPages((page) => status({}, page), wait).catch(() => undefined),
 		]);
 		const healthOf = new Map(checks?.items.map(({ instance, ...own }) => [instance, own]));
 		return {

@@ -34,7 +34,7 @@ export const isLockedOut = signal(false);
 /** Only disables buttons: the server checks the role. */
 export const isReadOnly = signal(false);
 export const cannotChange = computed(() => isReadOnly.value || lostSinceMs.value !== undefined);
-const changesMade = signal(0);
+export const changesMade = signal(0);
 
 export function signIn(given: string): void {
 	keep('sessionStorage', TOKEN_NAME, given);

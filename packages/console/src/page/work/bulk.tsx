@@ -2,7 +2,7 @@ import { signal } from '@preact/signals';
 import { useEffect, useState } from 'preact/hooks';
 import { filterText, itemsText } from '../../bulk-text.ts';
 import type { BulkAction, BulkProposal } from '../../contract.ts';
-import { cannotChange, newKey, send, useQuery } from '../state/api.ts';
+import { cannotChange, changesMade, newKey, send, useQuery } from '../state/api.ts';
 import { lostSinceMs } from '../state/connection.ts';
 import { Action, Dialog } from '../view/action.tsx';
 import { Badge, Card, ErrorText, Meter, Notice, type Tone } from '../view/elements.tsx';
@@ -50,6 +50,11 @@ export function BulkButton({ label, ...proposal }: BulkProposal & { readonly lab
 export function BulkActions() {
 	const rows = useQuery('bulk', {}, { everyMs: 1_000 }).value?.rows ?? [];
 	const begun = rows.filter(({ state, total }) => state in TONES && total > 0);
+	const ended = begun.flatMap(({ id, state }) => (state === 'running' ? [] : id)).join();
+	// A list does not refresh under the pointer, which is where the dialog has left it.
+	useEffect(() => {
+		if (ended !== '') changesMade.value++;
+	}, [ended]);
 	return (
 		<>
 			{proposed.value && <BulkQuestion proposal={proposed.value} />}

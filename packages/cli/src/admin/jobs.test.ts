@@ -45,6 +45,23 @@ const rowsOf = ({ stdout }: Ended): readonly Readonly<Record<string, unknown>>[]
 		.filter((line) => line !== '')
 		.map((line) => JSON.parse(line));
 
+test('the lists show the cause of a failed handler, and one item shows the whole error', async () => {
+	await inDirectory({}, async (directory) => {
+		const fail = () => Promise.reject(new Error('no paper'));
+		const mail = service(Mail, { migrations: [] }, () => ({
+			commands: { send: fail, sweep: fail },
+		}));
+		const dataDir = join(directory, '.flotilla/shop');
+		await using fleet = await run(app('shop', [orders, mail]), { dataDir, logLevel: 'error' });
+		await fleet.client(Orders).place({ to: 'bob', delayMs: 0 });
+		let listed = '';
+		while (!listed.includes('no paper')) listed = (await flotilla(directory, 'work')).stdout;
+		assert.match(listed, /\d +Error: no paper$/m);
+		const shown = await flotilla(directory, 'work', 'show', /^job +(\S+)/m.exec(listed)?.[1] ?? '');
+		assert.match(shown.stdout, /mail@1\/send failed.*no paper/);
+	});
+});
+
 test('an operator sees which jobs wait or have failed, retries one, and discards one', async () => {
 	await inDirectory({}, async (directory) => {
 		const jobs = (...args: readonly string[]) => flotilla(directory, 'jobs', ...args);

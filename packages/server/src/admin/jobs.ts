@@ -10,7 +10,7 @@ import {
 import { onShardText } from '../terminal/on-shard.ts';
 import { printRows } from '../terminal/print-rows.ts';
 import { duration } from '../terminal/quantity.ts';
-import { details, firstLine, table } from '../terminal/table.ts';
+import { details, rootCause, table } from '../terminal/table.ts';
 import { type BulkArguments, isEmpty, rejectBulkOptions, runBulk } from './bulk.ts';
 import { connectTo, type TargetArguments } from './operations-port.ts';
 import { found, type ListArguments, printList } from './print-page.ts';
@@ -41,7 +41,7 @@ export async function list(options: ListArguments & FilterArguments): Promise<vo
 					job.command,
 					stateOf(job),
 					String(job.attempts),
-					firstLine(job.error),
+					rootCause(job.error),
 				]);
 			return table([['ID', 'FROM', 'COMMAND', 'STATE', 'FAILURES', 'LAST ERROR'], ...rows]);
 		},

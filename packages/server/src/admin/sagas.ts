@@ -10,7 +10,7 @@ import {
 import { onShardText } from '../terminal/on-shard.ts';
 import { printRows } from '../terminal/print-rows.ts';
 import { duration } from '../terminal/quantity.ts';
-import { details, firstLine, table } from '../terminal/table.ts';
+import { details, rootCause, table } from '../terminal/table.ts';
 import { type BulkArguments, isEmpty, rejectBulkOptions, runBulk } from './bulk.ts';
 import type { CheckArguments } from './check-sagas.ts';
 import { connectTo, type TargetArguments } from './operations-port.ts';
@@ -48,7 +48,7 @@ export async function list(options: ListArguments & FilterArguments): Promise<vo
 					stateOf(saga),
 					`${duration(Date.now() - saga.beganAtMs)} ago`,
 					String(saga.attempts),
-					firstLine(saga.error),
+					rootCause(saga.error),
 				]);
 			return table([['ID', 'COMMAND', 'STATE', 'BEGAN', 'FAILURES', 'LAST ERROR'], ...rows]);
 		},

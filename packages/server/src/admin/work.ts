@@ -11,7 +11,7 @@ import { onShardText } from '../terminal/on-shard.ts';
 import { printRows } from '../terminal/print-rows.ts';
 import { printable } from '../terminal/printable.ts';
 import { duration } from '../terminal/quantity.ts';
-import { details, firstLine, table } from '../terminal/table.ts';
+import { details, rootCause, table } from '../terminal/table.ts';
 import { UsageError } from '../usage-error.ts';
 import { type BulkArguments, rejectBulkOptions, runBulk } from './bulk.ts';
 import { connectTo, type TargetArguments } from './operations-port.ts';
@@ -45,7 +45,7 @@ export async function list(options: ListArguments & WorkFilter): Promise<void> {
 				work.name,
 				stateOf(work),
 				String(work.attempts),
-				firstLine(work.error),
+				rootCause(work.error),
 			]);
 			return table([['KIND', 'ID', 'SERVICE', 'NAME', 'STATE', 'ATTEMPTS', 'LAST ERROR'], ...rows]);
 		},

@@ -12,6 +12,11 @@ export function firstLine(text: string): string {
 	return text.split('\n')[0] ?? '';
 }
 
+/** The first line of the last cause of a stored error, as in the console. The errors around it say only that something failed. */
+export function rootCause(error: string): string {
+	return firstLine(error.split(/\sCaused by: /).at(-1) ?? '');
+}
+
 /**
  * Aligns the columns of rows, two spaces apart. The last text of a row does not widen its column.
  * Texts may come from callers, so it escapes their control characters.

@@ -14,7 +14,7 @@ import {
 } from 'flotilla/internal';
 import type { Endpoint } from './endpoint.ts';
 import { externalError, unreadableResponse } from './failures.ts';
-import { errorOf, jsonOf, outputOf, textOf } from './http-response.ts';
+import { bytesOf, errorOf, jsonOf, onlyUtf8, outputOf } from './http-response.ts';
 
 /** Calls an HTTP API by the bindings of its contract. */
 export class HttpClient implements ExternalClient {
@@ -30,7 +30,7 @@ export class HttpClient implements ExternalClient {
 		return outputOf(
 			operation,
 			response,
-			await textOf(operation, response, this.#endpoint.responseBytes),
+			await bytesOf(operation, response, this.#endpoint.responseBytes),
 		);
 	}
 
@@ -43,14 +43,15 @@ export class HttpClient implements ExternalClient {
 			throw unreadableResponse(operation, 'is not an event stream');
 		}
 		for await (const { name, data } of serverEvents(
-			body,
+			body.pipeThrough(onlyUtf8(operation)),
 			undefined,
 			this.#endpoint.responseBytes,
 		)) {
 			// Many APIs end their streams with this, which is not JSON.
 			if (data === '[DONE]') return;
 			// Another Flotilla app ends a failed stream in this way.
-			if (name === 'problem') throw await errorOf(operation, { status: 500, headers }, data);
+			if (name === 'problem')
+				throw await errorOf(operation, { status: 500, headers }, Buffer.from(data));
 			yield jsonOf(operation, data);
 		}
 	}
@@ -95,6 +96,7 @@ export class HttpClient implements ExternalClient {
 		});
 		const isExpected = response.ok || (http.status >= 300 && response.status < 400);
 		if (isExpected) return response;
+		const bytes = await bytesOf(operation, response, responseBytes).catch(() => Buffer.alloc(0));
 		const isConflictDeclared = operation.errors.values().some(({ status }) => status === 409);
 		if (
 			response.status === 409 &&
@@ -102,17 +104,9 @@ export class HttpClient implements ExternalClient {
 			definitionOf(contract, operation).deduplicatedBy
 		) {
 			// The first request with this key may still be running (draft-ietf-httpapi-idempotency-key-header).
-			throw externalError(operation, {
-				kind: 'failed',
-				status: 409,
-				body: await textOf(operation, response, responseBytes).catch(() => ''),
-			});
+			throw externalError(operation, { kind: 'failed', status: 409, body: bytes.toString() });
 		}
-		throw await errorOf(
-			operation,
-			response,
-			await textOf(operation, response, responseBytes).catch(() => ''),
-		);
+		throw await errorOf(operation, response, bytes);
 	}
 }
 

@@ -1,3 +1,4 @@
+import { isUtf8 } from 'node:buffer';
 import { retryAfterMsOf } from '@flotilla/http';
 import { DeclaredError } from 'flotilla';
 import {
@@ -12,11 +13,11 @@ import { externalError, tooLargeResponse, unreadableResponse } from './failures.
 type Head = Pick<Response, 'status' | 'headers'>;
 
 /** Reads a whole body. The limit applies after decompression. */
-export async function textOf(
+export async function bytesOf(
 	operation: Operation,
 	{ body }: Response,
 	bytesMax: number,
-): Promise<string> {
+): Promise<Buffer> {
 	const chunks: Uint8Array[] = [];
 	let bytes = 0;
 	for await (const chunk of body ?? []) {
@@ -24,7 +25,22 @@ export async function textOf(
 		if (bytes > bytesMax) throw tooLargeResponse(operation, bytesMax);
 		chunks.push(chunk);
 	}
-	return new TextDecoder().decode(Buffer.concat(chunks));
+	return Buffer.concat(chunks);
+}
+
+/** Passes on the chunks of a stream, and fails at the first that is not UTF-8. */
+export function onlyUtf8(operation: Operation): TransformStream<Uint8Array, Uint8Array> {
+	const decoder = new TextDecoder('utf-8', { fatal: true });
+	return new TransformStream({
+		transform(chunk, controller) {
+			try {
+				decoder.decode(chunk, { stream: true });
+			} catch {
+				throw unreadableResponse(operation, 'is not UTF-8');
+			}
+			controller.enqueue(chunk);
+		},
+	});
 }
 
 export function jsonOf(operation: Operation, text: string): unknown {
@@ -41,11 +57,13 @@ function exactJsonOf(text: string): unknown {
 }
 
 /** Assembles the output from the body and the bound headers. An empty body is `null`. */
-export function outputOf(operation: Operation, { headers }: Head, text: string): unknown {
+export function outputOf(operation: Operation, { headers }: Head, bytes: Buffer): unknown {
 	const http = operation.http as HttpOperation;
 	const { responseBodyField, responseHeaderNames } = http;
-	const hasBody = responseBodyOf(operation, http) !== undefined && text !== '';
-	const body = hasBody ? jsonOf(operation, text) : null;
+	const hasBody = responseBodyOf(operation, http) !== undefined;
+	if (hasBody && !isUtf8(bytes)) throw unreadableResponse(operation, 'is not UTF-8');
+	const text = hasBody ? new TextDecoder().decode(bytes) : '';
+	const body = text === '' ? null : jsonOf(operation, text);
 	if (responseBodyField === undefined && responseHeaderNames.size === 0) return body;
 	const output: Record<string, unknown> =
 		responseBodyField === undefined ? { ...(body as object) } : { [responseBodyField]: body };
@@ -69,10 +87,11 @@ export function outputOf(operation: Operation, { headers }: Head, text: string):
 export async function errorOf(
 	operation: Operation,
 	{ status, headers }: Head,
-	body: string,
+	bytes: Buffer,
 ): Promise<Error> {
+	const body = new TextDecoder().decode(bytes);
 	const retryAfterMs = retryAfterMsOf(headers.get('retry-after'));
-	const declared = await declaredErrorOf(operation, status, body);
+	const declared = await declaredErrorOf(operation, status, isUtf8(bytes) ? body : '');
 	// Some APIs report a rate limit as 403.
 	const isBusy = status === 408 || status === 429 || (status === 403 && retryAfterMs !== undefined);
 	if (declared !== undefined && !(isBusy && status === 403)) return declared;

@@ -1,5 +1,6 @@
 // The part of `flotilla/internal` that only an app with an external service loads.
 
+export { secretNamesOf } from './admin/secret-names.ts';
 export type { CallContext } from './call/call-context.ts';
 export { derivedKey } from './context/identity.ts';
 export { servicePrincipal } from './context/tenant-ids.ts';
@@ -10,4 +11,5 @@ export { failedMessages } from './features/connectors/failed-messages.ts';
 export { inboundMigration, outboxMigration } from './features/connectors/migration.ts';
 export { durableEvent } from './features/connectors/outbound.ts';
 export type { LogEvent } from './features/events/model/event.ts';
+export { textsIn } from './features/events/model/personal-fields.ts';
 export type { AnyImplementation } from './service/service.ts';

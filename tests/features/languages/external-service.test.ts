@@ -11,11 +11,12 @@ import { checkServer } from '@flotilla/gateway/check-server';
 import { externalService } from '@flotilla/gateway/external-service';
 import { simulate } from '@flotilla/simulator';
 import type { ServerUnaryCall, sendUnaryData } from '@grpc/grpc-js';
-import { app, type Service } from 'flotilla';
+import { app, contract, type Service, stream } from 'flotilla';
 import { adminClient, WorkAdmin } from 'flotilla/admin';
 import { nodeHost } from 'flotilla/engine';
 import { lockContracts } from 'flotilla/internal';
 import { run } from 'flotilla/run';
+import { z } from 'zod';
 import { freePorts } from '../../../benchmarks/src/load/ports.ts';
 import { eventually } from '../../../examples/shop/app/src/testing-shop.ts';
 import { exportedProto } from '../../../packages/cli/src/contract/export-proto.ts';
@@ -41,7 +42,7 @@ async function serverOf(opened: AsyncDisposableStack, respond: Respond) {
 		const request = { line: `${method} ${url}`, headers, body: await text(incoming) };
 		requests.push(request);
 		const [status, body] = respond(request);
-		return response.writeHead(status).end(JSON.stringify(body));
+		return response.writeHead(status).end(Buffer.isBuffer(body) ? body : JSON.stringify(body));
 	});
 	await once(server.listen(0, '127.0.0.1'), 'listening');
 	const stop = () => server.close().closeAllConnections();
@@ -174,6 +175,85 @@ test('a server emits once for each id and tenant, and an invalid event changes n
 	});
 });
 
+test('an event has the tenant of its header, unless its attribute names another', async () => {
+	await using one = await open(() => [204]);
+	await one.fleet.ready();
+	const emit = async (n: number, header: string, flotillatenant?: string) => {
+		const event = { specversion: '1.0', source: 'l', id: `${n}`, type: 'ledger.v1.noted' };
+		const body = { ...event, flotillatenant, data: { key: 'a', n } };
+		return (await one.post('/events', body, { 'flotilla-tenant': header })).status;
+	};
+	assert.deepEqual([await emit(1, 'a', 'b'), await emit(2, '%')], [422, 400]);
+	assert.deepEqual([await emit(3, '%C3%A4'), await emit(4, '%C3%A4', 'ä')], [204, 204]);
+	await eventually(async () => {
+		const heard = (await one.till.heard()).map(({ n, tenant }) => `${n} ${tenant}`);
+		assert.deepEqual(heard, ['3 ä', '4 ä']);
+	});
+});
+
+test('an error has no secret field that its server echoes, however that is escaped or cut', async () => {
+	const pin = 'Zq7"ü<\\ Xw9😀Kv3Jy5-Hb8Gt2';
+	const ascii = (json: string) =>
+		json.replaceAll(/[^ -;=-~]/g, (one) => `\\u${one.charCodeAt(0).toString(16).padStart(4, '0')}`);
+	const echoes = [
+		pin,
+		ascii(JSON.stringify(pin)),
+		JSON.stringify(ascii(JSON.stringify(pin))),
+		encodeURIComponent(pin),
+		new URLSearchParams({ pin }).toString(),
+		pin.replace('"', '&quot;').replace('<', '&lt;').replace('ü', '&#252;'),
+		`${pin.slice(0, 7)}...${pin.slice(-7)}`,
+		pin.padStart(2_048 - 'bad: '.length + pin.length - 3),
+	];
+	let echo = '';
+	await using one = await open(() => [422, Buffer.from(`bad: ${echo}`)], {
+		retry: { maxAttempts: 1 },
+	});
+	const check = (error: unknown) => {
+		assert.match(String(error), /422: bad: .*\(secret\)/);
+		assert.doesNotMatch(String(error), /Zq7|Xw9|Kv3|Gt2|ü|00fc|%C3/);
+	};
+	for (echo of echoes)
+		check((await one.ledger.charge({ amount: 1, card: { pin } }).catch((error) => error)).cause);
+	echo = pin;
+	await one.fleet.ready();
+	await one.till.note({ key: 'a', n: 1, pin });
+	const work = adminClient(WorkAdmin, one.fleet);
+	await eventually(async () => check((await work.list({})).items[0]?.error));
+});
+
+test('an output, a value of a stream and a declared error must be UTF-8', async () => {
+	await using opened = new AsyncDisposableStack();
+	const Text = z.object({ text: z.string() });
+	const Words = contract('words', {
+		version: 1,
+		queries: {
+			one: { output: Text },
+			none: {},
+			fail: { errors: { no: Text } },
+			many: { output: stream(Text) },
+		},
+	});
+	const server = createServer(({ url = '' }, response) => {
+		const json = '{"text":"caf\xe9"}';
+		response.writeHead(url.endsWith('fail') ? 409 : 200, { 'content-type': 'text/event-stream' });
+		response.end(url.endsWith('many') ? `data: ${json}\n\n` : json, 'latin1');
+	});
+	await once(server.listen(0, '127.0.0.1'), 'listening');
+	opened.defer(() => server.close().closeAllConnections());
+	const { path: dataDir } = opened.use(await mkdtempDisposable(join(tmpdir(), 'languages-')));
+	const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+	const options = { dataDir, settings: { words: { url, token } }, logLevel: 'error' } as const;
+	const words = opened
+		.use(await run(app('texts', [externalService(Words)]), options))
+		.client(Words);
+	const invalid = ({ cause }: Error) => /is not UTF-8/.test(String(cause));
+	await assert.rejects(words.one(), invalid);
+	await assert.rejects(Array.fromAsync(words.many()), invalid);
+	await assert.rejects(words.fail(), { code: 'FLOTILLA_UNAVAILABLE' });
+	await words.none();
+});
+
 test('a server calls only what it needs, with its token and as itself', async () => {
 	await using one = await open(() => [204]);
 	const key = { 'idempotency-key': 'k' };
@@ -236,8 +316,43 @@ test('a command that ends fails the start with its output, and has no secret of 
 	const command = ['sh', '-c', 'echo "token: $FLOTILLA_FLEET_TOKEN." >&2; exit 3'] as const;
 	await assert.rejects(start({ command }), /ended with code 3\.\ntoken: \./);
 	delete process.env.FLOTILLA_FLEET_TOKEN;
-	await assert.rejects(start({ command: ['no-such-program'] }), /ENOENT/);
+	const causes = [
+		[{ command: ['no-such-program'] }, /no program 'no-such-program' in PATH\. Fix/],
+		[{ command: ['./no-such-program'] }, /no program '\.\/no-such-program' in \//],
+		[{ command: [import.meta.filename] }, /is not executable/],
+		[{ command, directory: join(data.path, 'gone') }, /gone' is no directory/],
+		[{ command, directory: import.meta.filename }, /\.ts' is no directory/],
+	] as const;
+	for (const [options, message] of causes)
+		await assert.rejects(start(options), { code: 'FLOTILLA_CONFIGURATION', message });
 	await assert.rejects(start({}), /LEDGER_URL: Required/);
+});
+
+test('a start that waits for the health check says once why it fails', async () => {
+	await using data = await mkdtempDisposable(join(tmpdir(), 'languages-'));
+	const script = `require('http').createServer((_, response) => {
+		console.log('asked');
+		response.writeHead(404).end();
+	}).listen(process.env.PORT, process.env.HOST)`;
+	const { clock, random } = nodeHost();
+	let nowMs = 0;
+	const warnings: string[] = [];
+	const log = (level: string, message: string, fields?: object) => {
+		if (level === 'warn') warnings.push(`${message} ${JSON.stringify(fields)}`);
+		else nowMs += warnings.length === 0 ? 5_000 : 100_000;
+	};
+	const turned = {
+		monotonicMs: () => nowMs,
+		setTimer: clock.setTimer.bind(clock),
+	} as typeof clock;
+	const [, ledger] = bank({ command: [process.execPath, '-e', script] }).services;
+	const options = { host: { clock: turned, random }, settings: {}, dataDirectory: data.path, log };
+	const [health] = await Array.fromAsync(checkServer(ledger as Service, options));
+	assert.equal(warnings.length, 1);
+	for (const text of [warnings[0], health?.reason]) {
+		assert.match(String(text), /GET \/health got the status 404/);
+		assert.doesNotMatch(String(text), /Retry later/);
+	}
 });
 
 test('the check finds a wrong output, a command that runs twice, and a missing check of the token', async () => {

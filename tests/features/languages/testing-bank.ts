@@ -2,8 +2,9 @@ import { type ExternalServiceOptions, externalService } from '@flotilla/gateway/
 import { app, contract, service } from 'flotilla';
 import { z } from 'zod';
 
+const pin = z.string().meta({ writeOnly: true }).optional();
 const Note = z.object({ key: z.string(), n: z.int() });
-const events = { noted: { data: Note, key: 'key' } } as const;
+const events = { noted: { data: Note.extend({ pin }), key: 'key' } } as const;
 
 /** Its server is not built on Flotilla. */
 export const Ledger = contract('ledger', {
@@ -18,7 +19,7 @@ export const Ledger = contract('ledger', {
 	},
 	commands: {
 		charge: {
-			input: z.object({ amount: z.int() }),
+			input: z.object({ amount: z.int(), card: z.object({ pin }).optional() }),
 			output: z.object({ left: z.int() }),
 			errors: { tooPoor: z.object({ left: z.int() }) },
 		},
@@ -32,7 +33,7 @@ export const Till = contract('till', {
 	version: 1,
 	queries: { heard: { output: z.array(Heard) } },
 	commands: {
-		note: { input: Note },
+		note: { input: Note.extend({ pin }) },
 		chargeLater: { input: z.object({ amount: z.int() }) },
 		who: {
 			output: z.object({ id: z.string(), peer: z.string(), principal: z.unknown().optional() }),

@@ -37,7 +37,10 @@ export async function check(
 		throw new UsageError(issues.map(({ path, message }) => `${path}: ${message}.`).join(' '));
 	await using data = await mkdtempDisposable(join(tmpdir(), 'flotilla-check-'));
 	const lines: string[] = [];
-	const log = (line: string) => lines.push(line) > KEPT_LINES && lines.shift();
+	const log = (level: string, line: string, fields: object = {}): void => {
+		if (level === 'warn') console.error(printable(`${line}: ${Object.values(fields).join(' ')}`));
+		else if (lines.push(line) > KEPT_LINES) lines.shift();
+	};
 	const results = await Array.fromAsync(
 		checkServer(service, { host: nodeHost(), settings, dataDirectory: data.path, log }),
 	);

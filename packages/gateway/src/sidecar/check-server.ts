@@ -13,7 +13,7 @@ import {
 import { checkEvent, type EventType, toCloudEvent } from 'flotilla/internal/connectors';
 import { headersOf, withKey } from './handlers.ts';
 import type { SidecarService, SidecarSettings } from './options.ts';
-import { Sidecar } from './sidecar.ts';
+import { Sidecar, type SidecarParts } from './sidecar.ts';
 
 /** The outcome of one check. */
 export interface CheckResult {
@@ -26,8 +26,8 @@ export interface CheckOptions {
 	readonly host: Pick<Host, 'clock' | 'random'>;
 	readonly settings: SidecarSettings;
 	readonly dataDirectory: string;
-	/** Gets each line of the server's output. */
-	readonly log: (line: string) => void;
+	/** Gets each line of the server's output as `info`, and the warnings of its sidecar. */
+	readonly log: SidecarParts['log'];
 }
 
 const TIMEOUT_MS = 10_000;
@@ -50,7 +50,7 @@ export async function* checkServer(
 		settings,
 		dataDirectory,
 		clock: host.clock,
-		log: (_, message) => log(message),
+		log,
 		emit: async (message) => void (await noting(() => checkEvent(contract, message))),
 		invoke: async (operation, input) => {
 			await noting(() => checked(`The input for ${operation.address}`, operation.input, input));

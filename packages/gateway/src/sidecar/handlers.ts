@@ -9,6 +9,7 @@ import {
 	withCauses,
 } from 'flotilla/internal';
 import type { AnyImplementation, CallContext } from 'flotilla/internal/connectors';
+import { withoutEchoes } from './echoed-secrets.ts';
 
 type Context = NonNullable<ReturnType<typeof currentContext>>;
 
@@ -26,17 +27,18 @@ export function handlersOf(served: Contract, client: () => ExternalClient): AnyI
 	const handlerOf = (operation: Operation) =>
 		operation.streaming
 			? async function* (input: unknown) {
+					const request = requestOf(served, operation, input);
 					try {
-						yield* client().stream(requestOf(served, operation, input));
+						yield* client().stream(request);
 					} catch (error) {
-						throw errorOf(operation, error);
+						throw errorOf(served, request, error);
 					}
 				}
 			: async (input: unknown) => {
 					const request = requestOf(served, operation, input);
 					const output = await client()
 						.send(request)
-						.catch((error) => Promise.reject(errorOf(operation, error)));
+						.catch((error) => Promise.reject(errorOf(served, request, error)));
 					return operation.output === undefined ? undefined : output;
 				};
 	const of = (kind: Operation['kind']) =>
@@ -104,12 +106,15 @@ export function isRefused(error: unknown): boolean {
 }
 
 /** A server that is down or busy is an unavailable instance. Any other failure is a bug, as in a handler. */
-function errorOf({ address, kind }: Operation, error: unknown): unknown {
+function errorOf(served: Contract, { operation, input }: ExternalRequest, error: unknown): unknown {
+	const { address, kind } = operation;
 	if (isDeclaredError(error)) return error;
 	if (isFlotillaError(error) && !UNSUCCESSFUL.includes(error.code)) return error;
 	const { status, body } = isFlotillaError(error) ? error.details : { status: undefined, body: '' };
-	if (status !== undefined && !isBusy(status))
-		return new Error(`The server of ${address} has responded with ${status}: ${body}`);
+	if (status !== undefined && !isBusy(status)) {
+		const text = withoutEchoes(String(body), input, [served]);
+		return new Error(`The server of ${address} has responded with ${status}: ${text}`);
+	}
 	const reason = status === undefined ? 'cannot be reached' : `has responded with ${status}`;
 	return new FlotillaError('FLOTILLA_UNAVAILABLE', `The server of ${address} ${reason}.`, {
 		effect: kind === 'query' || isRefused(error) ? 'none' : 'unknown',

@@ -1,6 +1,8 @@
 export const sidecarLimits = {
 	/** The time in which a started server must become healthy. It may have to compile first. */
 	startMs: 300_000,
+	/** The time after which a start logs why its server is not healthy yet. */
+	quietStartMs: 3_000,
 	/** The time between two health checks of a started server, and the timeout of each. */
 	checkMs: 5_000,
 	/** The failed health checks in a row after which a server is killed and started again. */

@@ -1,9 +1,11 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { stat } from 'node:fs/promises';
 import { type AddressInfo, createServer } from 'node:net';
 import type { Readable } from 'node:stream';
 import { FlotillaError } from 'flotilla';
 import { backoffMs, type FeatureParts } from 'flotilla/feature';
+import { bareMessage } from 'flotilla/internal';
 import { sidecarLimits } from './limits.ts';
 
 /** One start of a server. */
@@ -51,7 +53,10 @@ export class ServerProcess {
 		this.#parts = parts;
 	}
 
-	/** @throws {FlotillaError} `FLOTILLA_UNAVAILABLE`: the server has ended, or has not become healthy. */
+	/**
+	 * @throws {FlotillaError} `FLOTILLA_UNAVAILABLE`: the server has ended, or has not become healthy;
+	 *   `FLOTILLA_CONFIGURATION`: its program or its directory is missing.
+	 */
 	async start(): Promise<void> {
 		const first = await this.#launch();
 		this.#supervising = this.#parts.clock.detach(() => this.#supervise(first));
@@ -108,7 +113,14 @@ export class ServerProcess {
 	}
 
 	async #launch(): Promise<Running> {
-		const { name, command, clock, prepare } = this.#parts;
+		const { name, command, directory = process.cwd(), prepare } = this.#parts;
+		const failure = `The server of '${name}' did not start with \`${command.join(' ')}\`:`;
+		// `spawn` would report it like a missing program.
+		if (!(await stat(directory).catch(() => undefined))?.isDirectory())
+			throw new FlotillaError(
+				'FLOTILLA_CONFIGURATION',
+				`${failure} '${directory}' is no directory.`,
+			);
 		const { variables, check, onHealthy, onEnd } = await prepare();
 		const lines: string[] = [];
 		const { child, ended } = this.#spawn(variables, lines);
@@ -119,21 +131,36 @@ export class ServerProcess {
 			this.#interrupt?.(reason);
 		});
 		this.#current = running;
-		const untilMs = clock.monotonicMs() + sidecarLimits.startMs;
-		let reason: string | undefined;
-		while (reason === undefined) {
-			const problem = await check().then(() => undefined, String);
-			if (problem === undefined && running.end === undefined) {
-				onHealthy();
-				return running;
-			}
-			const isLate = clock.monotonicMs() > untilMs;
-			reason = isLate ? problem : await this.#pause(START_POLL_MS, running);
+		const reason = await this.#awaitHealth(running);
+		if (reason === undefined) {
+			onHealthy();
+			return running;
 		}
 		signalGroup(child, 'SIGKILL');
 		await ended;
-		const message = `The server of '${name}' did not start with \`${command.join(' ')}\`: ${reason}`;
-		throw new FlotillaError('FLOTILLA_UNAVAILABLE', [message, ...lines].join('\n'));
+		const code = child.pid === undefined ? 'FLOTILLA_CONFIGURATION' : 'FLOTILLA_UNAVAILABLE';
+		throw new FlotillaError(code, [`${failure} ${reason}`, ...lines].join('\n'));
+	}
+
+	/** Resolves with the reason if the server does not become healthy. Logs each new problem of a slow start. */
+	async #awaitHealth(running: Running): Promise<string | undefined> {
+		const { clock, log } = this.#parts;
+		const { startMs, quietStartMs } = sidecarLimits;
+		const beganMs = clock.monotonicMs();
+		const logged = new Set<string>();
+		for (;;) {
+			const problem = await running.check().then(() => undefined, bareMessage);
+			if (problem === undefined || running.end !== undefined) return running.end;
+			const waitedMs = clock.monotonicMs() - beganMs;
+			if (waitedMs > startMs) return problem;
+			if (waitedMs >= quietStartMs && !logged.has(problem)) {
+				logged.add(problem);
+				const remedy = `It must listen at HOST and PORT, and pass this check without a token within ${startMs / 1_000} s.`;
+				log('warn', 'the start waits for the server', { problem, remedy });
+			}
+			const reason = await this.#pause(START_POLL_MS, running);
+			if (reason !== undefined) return reason;
+		}
 	}
 
 	/** @param lines Gets the last lines of its output. */
@@ -157,7 +184,7 @@ export class ServerProcess {
 		}
 		if (child.pid !== undefined) killWithUs(child);
 		const ended = new Promise<string>((resolve) => {
-			child.once('error', ({ message }) => resolve(`${message}.`));
+			child.once('error', (error) => resolve(spawnProblemOf(error, file, directory)));
 			child.once('close', (code, signal) => resolve(`it ended with ${signal ?? `code ${code}`}.`));
 		});
 		return { child, ended };
@@ -172,6 +199,16 @@ export class ServerProcess {
 		this.#interrupt = resolve;
 		return promise.finally(() => timer.cancel());
 	}
+}
+
+function spawnProblemOf(
+	{ code, message }: NodeJS.ErrnoException,
+	file: string,
+	directory: string | URL = process.cwd(),
+): string {
+	if (code === 'EACCES') return `'${file}' is not executable.`;
+	if (code !== 'ENOENT') return `${message}.`;
+	return `there is no program '${file}' in ${file.includes('/') ? directory : 'PATH'}.`;
 }
 
 function onLines(output: Readable, take: (line: string) => void): void {

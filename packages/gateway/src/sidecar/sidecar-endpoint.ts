@@ -70,9 +70,10 @@ export class SidecarEndpoint {
 		try {
 			this.#admit(request, operation);
 			const body = await bodyOf(request);
+			const tenant = tenantOf(headers['flotilla-tenant']);
 			const output = await (operation === undefined
 				? this.#parts.emit({ headers, body })
-				: this.#call(operation, { headers, body, signal: left.signal }));
+				: this.#call(operation, { headers, body, tenant, signal: left.signal }));
 			if (output === undefined) response.writeHead(204).end();
 			else
 				response.writeHead(200, { 'content-type': 'application/json' }).end(JSON.stringify(output));
@@ -104,17 +105,17 @@ export class SidecarEndpoint {
 		request: {
 			readonly headers: RequestHeaders;
 			readonly body: Buffer;
+			readonly tenant: string | undefined;
 			readonly signal: AbortSignal;
 		},
 	): Promise<unknown> {
-		const { headers, body, signal } = request;
+		const { headers, body, tenant, signal } = request;
 		const idempotencyKey = idempotencyKeyOf(headers['idempotency-key']);
 		const isCommand = operation.kind === 'command';
 		if (isCommand && !operation.idempotent && idempotencyKey === undefined) {
 			const message = `${operation.address} needs an Idempotency-Key header that is the same on each attempt.`;
 			throw new FlotillaError('FLOTILLA_IDEMPOTENCY_KEY_INVALID', message);
 		}
-		const tenant = tenantOf(headers['flotilla-tenant']);
 		// A derived key is reserved, so neither a guest nor another server reaches its record.
 		const digest = hash(
 			'sha256',

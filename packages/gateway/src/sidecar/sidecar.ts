@@ -4,6 +4,7 @@ import { resolve } from 'node:path';
 import { FlotillaError } from 'flotilla';
 import type { ContractsLock, ExternalClient } from 'flotilla/internal';
 import { openClient } from '../external/open-client.ts';
+import { withoutEchoes } from './echoed-secrets.ts';
 import { isBusy, isRefused } from './handlers.ts';
 import { checkHealth } from './health.ts';
 import type { SidecarService, SidecarSettings } from './options.ts';
@@ -100,7 +101,8 @@ export class Sidecar {
 		const message = `${subject} has responded with ${status}`;
 		if (status !== 409 && isBusy(status))
 			throw new FlotillaError('FLOTILLA_UNAVAILABLE', `${message}.`);
-		throw new Error(`${message}: ${body}`);
+		const emitters = Object.values(this.#service.needs);
+		throw new Error(`${message}: ${withoutEchoes(body, JSON.parse(json).data, emitters)}`);
 	}
 
 	async close(): Promise<void> {
@@ -159,10 +161,11 @@ export class Sidecar {
 }
 
 async function startOf({ body }: Response): Promise<string> {
+	const decoder = new TextDecoder();
 	let text = '';
 	try {
 		for await (const chunk of body ?? []) {
-			text += Buffer.from(chunk).toString();
+			text += decoder.decode(chunk, { stream: true });
 			if (text.length >= KEPT_BODY_LENGTH) break;
 		}
 	} catch {

@@ -7,7 +7,7 @@ import type { BrokerMessage } from '../../host/broker.ts';
 import type { SqlRow } from '../../host/database.ts';
 import { defaultLimits } from '../../limits.ts';
 import { cloudEventType, fromCloudEvent } from './cloud-event.ts';
-import type { Inbound } from './definition.ts';
+import type { ExternalEvent, Inbound } from './definition.ts';
 import { evaluate, unlessFailed } from './evaluate.ts';
 import { Inbox, type InboxParts } from './inbox.ts';
 import { connectorLimits } from './limits.ts';
@@ -91,10 +91,18 @@ function inboundOf({ events }: Contract): Inbound {
 	const types = new Map(events.values().map((type) => [cloudEventType(type.address), type]));
 	const decode = (message: BrokerMessage) => {
 		const event = fromCloudEvent(message);
-		if (types.has(event.type)) return event;
+		if (types.has(event.type)) return withTenant(event, message.headers['flotilla-tenant']);
 		throw new Error(`Its type '${event.type}' is none of: ${[...types.keys()].join(', ')}.`);
 	};
 	return { topic: TOPIC, types, tenants: 'all', decode };
+}
+
+/** A server passes on the header that it got, as it does for its calls. */
+function withTenant(event: ExternalEvent, header: string | undefined): ExternalEvent {
+	if (header === undefined) return event;
+	const tenant = decodeURIComponent(header);
+	if ((event.tenant ?? tenant) === tenant) return { ...event, tenant };
+	throw new Error("Its 'flotillatenant' and the header Flotilla-Tenant name different tenants.");
 }
 
 /** A row as a CloudEvent in binary mode. */

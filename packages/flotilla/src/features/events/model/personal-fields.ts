@@ -70,7 +70,7 @@ export function redacted(error: unknown, personal: unknown): unknown {
 }
 
 /** The texts and numbers in a value, also as JSON quotes them. Shorter ones than 3 characters occur in any message. */
-function textsIn(value: unknown): string[] {
+export function textsIn(value: unknown): string[] {
 	if (typeof value === 'object') return Object.values(value ?? {}).flatMap(textsIn);
 	const text = typeof value === 'string' || typeof value === 'number' ? String(value) : '';
 	return text.length < 3 ? [] : [text, JSON.stringify(text).slice(1, -1)];

@@ -26,6 +26,7 @@ export {
 } from './project/process-groups.ts';
 export { type LoadedProject, runProject } from './project/run-project.ts';
 export { directoriesOf } from './serve/data-directory.ts';
+export { databasesOf } from './serve/database.ts';
 export { verifierOf } from './serve/gateway-rules.ts';
 export { isReplicated, registryOf } from './serve/part.ts';
 export { telemetryDirectory } from './serve/telemetry.ts';

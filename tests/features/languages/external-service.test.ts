@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
-import { checkServer } from '@flotilla/gateway/check-server';
+import { checkServer, serverDocument } from '@flotilla/gateway/check-server';
 import { externalService } from '@flotilla/gateway/external-service';
 import { simulate } from '@flotilla/simulator';
 import type { ServerUnaryCall, sendUnaryData } from '@grpc/grpc-js';
@@ -252,6 +252,45 @@ test('an output, a value of a stream and a declared error must be UTF-8', async 
 	await assert.rejects(Array.fromAsync(words.many()), invalid);
 	await assert.rejects(words.fail(), { code: 'FLOTILLA_UNAVAILABLE' });
 	await words.none();
+});
+
+test('the document of a server describes what its sidecar sends, and the errors that it takes', async () => {
+	await using one = await open(() => [200, { left: 1, amount: 1 }]);
+	await one.fleet.ready();
+	await one.ledger.balance({ account: 'a' });
+	await one.ledger.charge({ amount: 1 });
+	await one.fleet.client(Till, { principal: ada }).note({ key: 'a', n: 1 });
+	await eventually(async () => assert.equal(one.requests.length, 3));
+	const documentOf = (service: unknown) =>
+		JSON.parse(JSON.stringify(serverDocument(service as Service, { title: 't', version: '1' })));
+	const { paths } = documentOf(bank().services[1]);
+	const matches = (schema: object, value: unknown) =>
+		z.fromJSONSchema(schema).safeParse(value).success;
+	assert.deepEqual(paths['/health'].get.security, []);
+	for (const { line, headers, body } of one.requests) {
+		const [method = '', path = ''] = line.replace(/\/a$/, '/{account}').split(' ');
+		const { security, parameters, requestBody, responses } = paths[path][method.toLowerCase()];
+		assert.deepEqual(security, [{ sidecar: [] }]);
+		assert.ok(401 in responses && !(304 in responses));
+		const declared = JSON.stringify(parameters).toLowerCase();
+		for (const name of Object.keys(headers).filter((name) => /^(flotilla|trace|idem)/.test(name)))
+			assert.ok(declared.includes(`${name}"`), name);
+		if (body === '') continue;
+		const { schema } = requestBody.content[String(headers['content-type'])];
+		assert.ok(matches(schema, JSON.parse(body)) && !matches(schema, { data: {} }), line);
+	}
+	const tooPoor = paths['/v1/ledger/charge'].post.responses[409].content['application/json'];
+	assert.ok(matches(tooPoor.schema, { left: 3 }));
+
+	const data = z.object({ id: z.string(), name: z.string().optional() });
+	const People = contract('people', {
+		version: 1,
+		commands: { add: { errors: { known: z.object({}), full: z.object({}) } } },
+		events: { added: { data, key: 'id', personal: { of: 'id', fields: ['name'] } } },
+	});
+	const other = documentOf(externalService(People, { needs: { people: People }, on: { people: ['added'] } }));
+	assert.doesNotMatch(JSON.stringify(other.paths['/events']), /"name"/);
+	assert.match(JSON.stringify(other.paths), /urn:flotilla:error:people@1\/add\/full/);
 });
 
 test('a server calls only what it needs, with its token and as itself', async () => {

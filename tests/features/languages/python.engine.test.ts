@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { type ChildProcess, fork } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { mkdtempDisposable } from 'node:fs/promises';
+import { mkdtempDisposable, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -11,7 +11,7 @@ import { adminClient, WorkAdmin } from 'flotilla/admin';
 import { run } from 'flotilla/run';
 import { Client } from 'pg';
 import { eventually } from '../../../examples/shop/app/src/testing-shop.ts';
-import { gone } from '../../../packages/cli/src/run/testing-running-command.ts';
+import { gone, RunningCommand } from '../../../packages/cli/src/run/testing-running-command.ts';
 import { bank, Till } from './testing-bank.ts';
 
 const { FLOTILLA_POSTGRES_URL: server, FLOTILLA_PSYCOPG: python, FLOTILLA_FULL } = process.env;
@@ -117,4 +117,41 @@ test('two instances relay a row that commits late, and keep an invalid one as fa
 	await eventually(async () => assert.deepEqual(await heard(), ['early ä%', 'late null']));
 	const { items } = await adminClient(WorkAdmin, first).list({ kind: 'connector' });
 	assert.match(items.map(({ error }) => error).join(), /It is no ledger@1\/noted.*'misspelt'/);
+});
+
+test('the check has an outbox of its own on a new database, and stays out of that of an app', {
+	skip: noServer,
+}, async () => {
+	await using database = await openDatabase();
+	const { url, dataDir, rows } = database;
+	const config = `
+		import { postgres } from '${import.meta.resolve('@flotilla/postgres')}';
+		import { bank } from '${import.meta.resolve('./testing-bank.ts')}';
+		const command = [process.execPath, ${JSON.stringify(join(import.meta.dirname, 'outbox-server.ts'))}, '${url}'];
+		export default {
+			app: bank({ command, outbox: { schema: 'ledger' } }),
+			databases: postgres({ url: '${url}', layout: 'schema' }),
+		};`;
+	await writeFile(join(dataDir, 'flotilla.config.ts'), config);
+	const check = async (...flags: string[]) => {
+		const place = { directory: dataDir };
+		await using command = new RunningCommand(place, 'contract', 'check', 'ledger', ...flags);
+		return `${await command.ended()} ${command.stdout}${command.stderr}`;
+	};
+	const fresh = await check();
+	assert.match(fresh, /passed +charge responds/);
+	assert.match(fresh, /failed +sends only valid calls and events: .*'misspelt'/);
+	await using fleet = await run(bank({ outbox: { schema: 'ledger' } }), {
+		dataDir: join(dataDir, 'data'),
+		databases: postgres({ url, layout: 'schema' }),
+		// No request goes there.
+		settings: { ledger: { url: 'http://127.0.0.1:1', token: 'x'.repeat(32) } },
+		logLevel: 'error',
+	});
+	await fleet.ready();
+	assert.match(await check(), /^2 .*real events\. Nothing was sent/);
+	assert.deepEqual(await rows('select is_called from ledger.outbox_position_seq'), [{ is_called: false }]);
+	assert.deepEqual(await fleet.client(Till).heard(), []);
+	await check('--emit');
+	await eventually(async () => assert.notDeepEqual(await fleet.client(Till).heard(), []));
 });

@@ -1,9 +1,10 @@
 import { mkdtempDisposable } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { type CheckResult, checkServer } from '@flotilla/gateway/check-server';
-import { exitCodes, printRows, table, UsageError } from '@flotilla/server/cli';
-import { findContracts } from '@flotilla/server/project';
+import { type CheckResult, checkServer, TrialOutbox } from '@flotilla/gateway/check-server';
+import { exitCodes, findProject, printRows, table, UsageError } from '@flotilla/server/cli';
+import { databasesOf, findContracts } from '@flotilla/server/project';
+import { readSettings } from '@flotilla/server/settings';
 import type { Service } from 'flotilla';
 import { nodeHost } from 'flotilla/engine';
 import { printable } from 'flotilla/internal';
@@ -13,18 +14,22 @@ export interface CheckArguments {
 	readonly url?: string;
 	readonly eventsUrl?: string;
 	readonly listen?: string;
+	readonly emit?: boolean;
 	readonly json?: boolean;
 }
 
 const KEPT_LINES = 40;
+/** With the exit codes that shells give them. */
+const SIGNALS = Object.entries({ SIGHUP: 129, SIGINT: 130, SIGTERM: 143 });
 
 /** @returns The exit code. */
 export async function check(
 	name: string,
 	path: string | undefined,
-	{ json, ...given }: CheckArguments,
+	{ json, emit = false, ...given }: CheckArguments,
 ): Promise<number> {
-	const service = externalServiceOf((await findContracts(path)).services, name);
+	const found = await findContracts(path);
+	const service = externalServiceOf(found.services, name);
 	const settings = { ...given, token: process.env.SIDECAR_TOKEN };
 	if (given.url === undefined && service.server?.command === undefined)
 		throw new UsageError(`'${name}' has no \`command\`. Start its server, and pass --url.`);
@@ -35,6 +40,9 @@ export async function check(
 	const { issues } = (await service.settings?.['~standard'].validate(settings)) ?? {};
 	if (issues !== undefined)
 		throw new UsageError(issues.map(({ path, message }) => `${path}: ${message}.`).join(' '));
+	await using outbox = await outboxFor(service, { app: found.name, path, emit });
+	for (const [signal, code] of outbox === undefined ? [] : SIGNALS)
+		process.once(signal, () => outbox?.[Symbol.asyncDispose]().finally(() => process.exit(code)));
 	await using data = await mkdtempDisposable(join(tmpdir(), 'flotilla-check-'));
 	const lines: string[] = [];
 	const log = (level: string, line: string, fields: object = {}): void => {
@@ -42,12 +50,31 @@ export async function check(
 		else if (lines.push(line) > KEPT_LINES) lines.shift();
 	};
 	const results = await Array.fromAsync(
-		checkServer(service, { host: nodeHost(), settings, dataDirectory: data.path, log }),
+		checkServer(service, { host: nodeHost(), settings, dataDirectory: data.path, outbox, log }),
 	);
 	printRows(results, json, () => table(results.map(rowOf)));
 	if (results.every(({ outcome }) => outcome !== 'failed')) return exitCodes.ok;
 	if (lines.length > 0) console.error(['The server wrote:', ...lines.map(printable)].join('\n'));
 	return exitCodes.found;
+}
+
+/** @throws {UsageError} The examples could become events of an app. */
+async function outboxFor(
+	service: Service,
+	{ app, path, emit }: { readonly app: string; readonly path?: string | undefined; readonly emit: boolean },
+): Promise<TrialOutbox | undefined> {
+	if (!TrialOutbox.isNeededBy(service)) return undefined;
+	const databases = await databasesOf({ name: app }, await readSettings(findProject(path), {}));
+	const isServer = databases !== undefined && 'open' in databases;
+	const outbox = isServer ? await TrialOutbox.create(service, databases) : undefined;
+	if (outbox !== undefined || emit) return outbox;
+	const { name } = service.contract;
+	const problem = isServer
+		? `The app has run on the database of '${name}', so its subscribers would get the examples as real events.`
+		: `'${name}' has an outbox, and no PostgreSQL server is configured.`;
+	throw new UsageError(
+		`${problem} Nothing was sent. Point both FLOTILLA_DATABASE (or 'databases') and the server at an empty database, or pass --emit to accept real events.`,
+	);
 }
 
 function rowOf({ outcome, name, reason }: CheckResult): readonly string[] {

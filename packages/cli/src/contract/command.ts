@@ -121,6 +121,7 @@ function addCheck(contract: Command): void {
 		.option('--url <URL>', 'a running server, with its token in SIDECAR_TOKEN (default: start one)')
 		.option('--events-url <URL>', 'where a running gRPC server takes events')
 		.option('--listen <HOST:PORT>', 'where a running server reaches its sidecar')
+		.option('--emit', 'run even if the outbox is that of an app, whose subscribers get the examples')
 		.option('--json', 'print each check as JSON')
 		.addHelpText('after', CHECK_EXAMPLES)
 		.action(async (service: string, path: string | undefined, options: CheckArguments) => {
@@ -135,7 +136,8 @@ Examples:
   flotilla contract check billing --url http://127.0.0.1:8000 --listen 127.0.0.1:8001
 
 It runs commands and delivers events, so give the server a database for tests.
-Exit codes: 0 no check has failed, 1 a check has failed, 2 there is no such service`;
+With an outbox, that must be the configured database, and the app must not have run on it.
+Exit codes: 0 no check has failed, 1 a check has failed, 2 nothing was sent`;
 
 const IMPORT_EXAMPLES = `
 Examples:

@@ -42,20 +42,25 @@ export async function exportContracts(
 	{ out, check, contract, server, title, version }: ExportArguments,
 ): Promise<number> {
 	const found = await findContracts(path);
-	const served =
-		server && (await import('./check.ts')).externalServiceOf(found.services, server).server;
+	const service = server
+		? (await import('./check.ts')).externalServiceOf(found.services, server)
+		: undefined;
+	const served = service?.server;
 	const contracts = served ? [served.contract] : chosen(found.contracts, contract);
 	if (format === 'proto') {
 		const { exportedProto } = await import('./export-proto.ts');
 		const text = exportedProto(contracts, readLock(lockPath(found.directory)));
 		return check === undefined ? emit(text, out) : compare(check, text, String);
 	}
-	const document = documents[format]({
-		title: title ?? found.name,
-		version: version ?? VERSION,
-		contracts,
-		...(format === 'openapi' && !served && (await asServed(contracts, path))),
-	});
+	const info = { title: title ?? found.name, version: version ?? VERSION };
+	const document =
+		format === 'openapi' && service !== undefined
+			? (await import('@flotilla/gateway/check-server')).serverDocument(service, info)
+			: documents[format]({
+					...info,
+					contracts,
+					...(format === 'openapi' && (await asServed(contracts, path))),
+				});
 	if (check !== undefined) return compare(check, document, JSON.parse);
 	return emit(`${JSON.stringify(document, undefined, 2)}\n`, out);
 }

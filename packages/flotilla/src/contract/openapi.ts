@@ -208,7 +208,8 @@ function bodyOf(
 	};
 }
 
-function withoutFields(json: JsonSchema, names: readonly string[], root: JsonSchema): JsonSchema {
+/** A schema of objects without some of their fields. */
+export function withoutFields(json: JsonSchema, names: readonly string[], root: JsonSchema): JsonSchema {
 	if (typeof json.$ref === 'string') {
 		return withoutFields(resolveReference(json.$ref, root) as JsonSchema, names, root);
 	}

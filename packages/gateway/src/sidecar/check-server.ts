@@ -14,6 +14,7 @@ import { checkEvent, type EventType, toCloudEvent } from 'flotilla/internal/conn
 import { headersOf, withKey } from './handlers.ts';
 import type { SidecarService, SidecarSettings } from './options.ts';
 import { Sidecar, type SidecarParts } from './sidecar.ts';
+import type { TrialOutbox } from './trial-outbox.ts';
 
 /** The outcome of one check. */
 export interface CheckResult {
@@ -26,6 +27,8 @@ export interface CheckOptions {
 	readonly host: Pick<Host, 'clock' | 'random'>;
 	readonly settings: SidecarSettings;
 	readonly dataDirectory: string;
+	/** Its rows count among the events of the server. */
+	readonly outbox?: TrialOutbox | undefined;
 	/** Gets each line of the server's output as `info`, and the warnings of its sidecar. */
 	readonly log: SidecarParts['log'];
 }
@@ -37,7 +40,7 @@ const WRONG_TOKEN = { authorization: 'Bearer wrong' };
 /** Sends examples of its operations and events to the server of an external service. Its own calls get examples too. */
 export async function* checkServer(
 	service: Service,
-	{ host, settings, dataDirectory, log }: CheckOptions,
+	{ host, settings, dataDirectory, outbox, log }: CheckOptions,
 ): AsyncIterable<CheckResult> {
 	const { server, contract } = service as SidecarService;
 	const mistakes: string[] = [];
@@ -69,6 +72,8 @@ export async function* checkServer(
 			yield* checks.ofOperation(operation);
 		for (const type of server.subscribed) yield* checks.ofEvent(type);
 		yield await resultOf('sends only valid calls and events', async () => {
+			for (const row of (await outbox?.messages()) ?? [])
+				await noting(() => checkEvent(contract, row)).catch(() => {});
 			if (mistakes.length > 0) throw new Error([...new Set(mistakes)].join(' '));
 		});
 	} finally {

@@ -9,7 +9,7 @@ import { shardVariable } from '../config/shards.ts';
 
 /** Creates the configured database engine, and imports only its code. Connects to nothing. */
 export async function databasesOf(
-	{ name }: App,
+	{ name }: Pick<App, 'name'>,
 	{ databases, member = '', members = '', protocol, projectDir }: Settings,
 ): Promise<RunOptions['databases']> {
 	if (member || members || protocol) {

@@ -4,7 +4,7 @@ import { list, sql } from '../../database/statements/sql.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { BackgroundTask } from '../../host/background-task.ts';
 import type { BrokerMessage } from '../../host/broker.ts';
-import type { SqlRow } from '../../host/database.ts';
+import type { Database, SqlRow } from '../../host/database.ts';
 import { defaultLimits } from '../../limits.ts';
 import { cloudEventType, fromCloudEvent } from './cloud-event.ts';
 import type { ExternalEvent, Inbound } from './definition.ts';
@@ -64,13 +64,9 @@ export class EventIntake {
 
 	/** It keeps no cursor, because a row with a lower position may commit later. */
 	async #relayBatch(): Promise<void> {
-		const { rows } = await this.inbox.database.snapshot((session) =>
-			session.query(sql`
-				select position, id::text as id, type, data::text as data, tenant, traceparent, schema_version
-				from outbox order by position limit ${connectorLimits.batchSize}`),
-		);
-		if (rows.length === 0) return;
-		await this.inbox.takeClaimed(rows.map(messageOf), async (t, messages) => {
+		const batch = await outboxMessages(this.inbox.database);
+		if (batch.length === 0) return;
+		await this.inbox.takeClaimed(batch, async (t, messages) => {
 			const positions = list(messages.map(({ cursor }) => Number.parseInt(cursor, 10)));
 			const { changes } = await t.run`delete from outbox where position in (${positions})`;
 			if (changes === messages.length) return;
@@ -78,6 +74,18 @@ export class EventIntake {
 		});
 		this.#relay?.wake();
 	}
+}
+
+/** The oldest rows of an outbox, up to one batch. */
+export async function outboxMessages(
+	database: Pick<Database, 'snapshot'>,
+): Promise<readonly BrokerMessage[]> {
+	const { rows } = await database.snapshot((session) =>
+		session.query(sql`
+			select position, id::text as id, type, data::text as data, tenant, traceparent, schema_version
+			from outbox order by position limit ${connectorLimits.batchSize}`),
+	);
+	return rows.map(messageOf);
 }
 
 /** Throws as `EventIntake.emit` does, without emitting anything. */

@@ -264,7 +264,7 @@ test('the document of a server describes what its sidecar sends, and the errors 
 	const documentOf = (service: unknown) =>
 		JSON.parse(JSON.stringify(serverDocument(service as Service, { title: 't', version: '1' })));
 	const { paths } = documentOf(bank().services[1]);
-	const matches = (schema: object, value: unknown) =>
+	const matches = (schema: z.core.JSONSchema.JSONSchema, value: unknown) =>
 		z.fromJSONSchema(schema).safeParse(value).success;
 	assert.deepEqual(paths['/health'].get.security, []);
 	for (const { line, headers, body } of one.requests) {
@@ -288,7 +288,9 @@ test('the document of a server describes what its sidecar sends, and the errors 
 		commands: { add: { errors: { known: z.object({}), full: z.object({}) } } },
 		events: { added: { data, key: 'id', personal: { of: 'id', fields: ['name'] } } },
 	});
-	const other = documentOf(externalService(People, { needs: { people: People }, on: { people: ['added'] } }));
+	const other = documentOf(
+		externalService(People, { needs: { people: People }, on: { people: ['added'] } }),
+	);
 	assert.doesNotMatch(JSON.stringify(other.paths['/events']), /"name"/);
 	assert.match(JSON.stringify(other.paths), /urn:flotilla:error:people@1\/add\/full/);
 });

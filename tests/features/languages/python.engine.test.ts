@@ -150,7 +150,9 @@ test('the check has an outbox of its own on a new database, and stays out of tha
 	});
 	await fleet.ready();
 	assert.match(await check(), /^2 .*real events\. Nothing was sent/);
-	assert.deepEqual(await rows('select is_called from ledger.outbox_position_seq'), [{ is_called: false }]);
+	assert.deepEqual(await rows('select is_called from ledger.outbox_position_seq'), [
+		{ is_called: false },
+	]);
 	assert.deepEqual(await fleet.client(Till).heard(), []);
 	await check('--emit');
 	await eventually(async () => assert.notDeepEqual(await fleet.client(Till).heard(), []));

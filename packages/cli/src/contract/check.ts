@@ -61,7 +61,11 @@ export async function check(
 /** @throws {UsageError} The examples could become events of an app. */
 async function outboxFor(
 	service: Service,
-	{ app, path, emit }: { readonly app: string; readonly path?: string | undefined; readonly emit: boolean },
+	{
+		app,
+		path,
+		emit,
+	}: { readonly app: string; readonly path?: string | undefined; readonly emit: boolean },
 ): Promise<TrialOutbox | undefined> {
 	if (!TrialOutbox.isNeededBy(service)) return undefined;
 	const databases = await databasesOf({ name: app }, await readSettings(findProject(path), {}));

@@ -121,7 +121,10 @@ function addCheck(contract: Command): void {
 		.option('--url <URL>', 'a running server, with its token in SIDECAR_TOKEN (default: start one)')
 		.option('--events-url <URL>', 'where a running gRPC server takes events')
 		.option('--listen <HOST:PORT>', 'where a running server reaches its sidecar')
-		.option('--emit', 'run even if the outbox is that of an app, whose subscribers get the examples')
+		.option(
+			'--emit',
+			'run even if the outbox is that of an app, whose subscribers get the examples',
+		)
 		.option('--json', 'print each check as JSON')
 		.addHelpText('after', CHECK_EXAMPLES)
 		.action(async (service: string, path: string | undefined, options: CheckArguments) => {

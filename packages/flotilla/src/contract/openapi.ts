@@ -209,7 +209,11 @@ function bodyOf(
 }
 
 /** A schema of objects without some of their fields. */
-export function withoutFields(json: JsonSchema, names: readonly string[], root: JsonSchema): JsonSchema {
+export function withoutFields(
+	json: JsonSchema,
+	names: readonly string[],
+	root: JsonSchema,
+): JsonSchema {
 	if (typeof json.$ref === 'string') {
 		return withoutFields(resolveReference(json.$ref, root) as JsonSchema, names, root);
 	}

@@ -6,8 +6,7 @@ const PIECE_LENGTH = 6;
 /** The text of an exception in a JSON body is escaped twice, and a proxy may add a third time. */
 const ESCAPE_DEPTH = 3;
 /** One escape of JSON, Python, a URL or HTML, or one code unit. */
-const TOKEN =
-	/\\(?:u[\da-f]{4}|x[\da-f]{2}|.)|%[0-7][\da-f]|(?:%[89a-f][\da-f])+|&#?\w{1,8};|./gis;
+const TOKEN = /\\(?:u[\da-f]{4}|x[\da-f]{2}|.)|%[0-7][\da-f]|(?:%[89a-f][\da-f])+|&#?\w{1,8};|./gis;
 const NAMED: Readonly<Record<string, string>> = {
 	'\\n': '\n',
 	'\\r': '\r',

@@ -129,7 +129,9 @@ function forServer(
 		...withoutHints(described),
 		security: [{ sidecar: [] }],
 		parameters: [
-			...described.parameters.filter((one) => one.in !== 'header' || one.name !== 'Idempotency-Key'),
+			...described.parameters.filter(
+				(one) => one.in !== 'header' || one.name !== 'Idempotency-Key',
+			),
 			...(key === undefined ? [] : [{ ...header(key, about), required: true }]),
 			...contextReferences(),
 		],

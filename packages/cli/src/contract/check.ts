@@ -77,7 +77,7 @@ async function outboxFor(
 		? `The app has run on the database of '${name}', so its subscribers would get the examples as real events.`
 		: `'${name}' has an outbox, and no PostgreSQL server is configured.`;
 	throw new UsageError(
-		`${problem} Nothing was sent. Point both FLOTILLA_DATABASE (or 'databases') and the server at an empty database, or pass --emit to accept real events.`,
+		`${problem} Nothing was sent. Give the service an empty database with 'databases' or FLOTILLA_DATABASE, and its server the same one. Or pass --emit to accept real events.`,
 	);
 }
 

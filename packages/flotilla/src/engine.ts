@@ -5,6 +5,7 @@
  * @module
  */
 
+export type { HistoryMarks } from './database/server/replica-history.ts';
 export type {
 	LeftState,
 	NotificationChannel,

@@ -72,8 +72,9 @@ export interface PostgresOptions {
 	readonly url: PostgresUrl;
 	/**
 	 * A hot standby of that server, in the form of `url`, for `causal` and `eventual` queries. The primary serves them while the
-	 * standby is unavailable, or behind the caller's session. By default, all queries are strong. If one instance of a service has it,
-	 * the others need it too, or several hosts in `url`, so that they keep the sessions of their callers. It may equal `url`.
+	 * standby is unavailable, behind the caller's session, or not known to follow the primary. By default, all queries are strong. An
+	 * instance with neither this nor several hosts in `url` records no positions, so the primary serves the next `causal` queries of
+	 * its callers. It may equal `url`.
 	 */
 	readonly replicaUrl?: PostgresUrl | undefined;
 	/**
@@ -237,6 +238,7 @@ export class PostgresDatabases implements Databases {
 			rerunShare,
 			// This can happen only once per connection, so retrying ends.
 			isTransient: isStale,
+			mayHaveReplica: true,
 			// Another instance may read a standby, and then needs the position of what a session has seen here.
 			replica:
 				hasStandbys || replicaUrl !== undefined

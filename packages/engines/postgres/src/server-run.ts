@@ -5,7 +5,7 @@ import type { ServerConnection, SqlStatement } from 'flotilla/engine';
  * Identifies a run of a server, and the database in it: a dump may be restored into a new one with the same name. Every
  * role may read both, also where there are no functions for the WAL.
  */
-const RUN = `concat_ws('/', (extract(epoch from pg_postmaster_start_time()) * 1000000)::bigint,
+export const RUN = `concat_ws('/', (extract(epoch from pg_postmaster_start_time()) * 1000000)::bigint,
 	(select oid from pg_database where datname = current_database()))`;
 
 const OTHER_RUN = 'the pooler leads to another server';

@@ -3,7 +3,7 @@
 import { type ChildProcess, execFile, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
-import { chown, mkdtemp, rm, stat } from 'node:fs/promises';
+import { chown, mkdtemp, rm, stat, writeFile } from 'node:fs/promises';
 import { type AddressInfo, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -19,6 +19,7 @@ export interface TestServer {
 	readonly port: number;
 	/** With a trusted administrator. */
 	readonly url: string;
+	readonly dataDirectory: string;
 	readonly kill: () => Promise<void>;
 }
 
@@ -30,6 +31,8 @@ export interface TestServers extends AsyncDisposable {
 	start(settings?: readonly string[], initOptions?: readonly string[]): Promise<TestServer>;
 	/** Starts a standby that follows `primary`. */
 	follow(primary: TestServer): Promise<TestServer>;
+	/** Restarts a primary on its port as a standby that follows nobody, as it does if its history has diverged. */
+	demote(primary: TestServer): Promise<TestServer>;
 }
 
 /** Returns `undefined` if the binaries of that server are on another machine, or in a container. */
@@ -46,8 +49,12 @@ export async function testServers(url: string): Promise<TestServers | undefined>
 	await chown(directory, uid, gid);
 	const running: TestServer[] = [];
 
-	const launch = async (data: string, settings: readonly string[]): Promise<TestServer> => {
-		const port = await freePort();
+	const launch = async (
+		data: string,
+		settings: readonly string[],
+		formerPort?: number,
+	): Promise<TestServer> => {
+		const port = formerPort ?? (await freePort());
 		const args = ['-D', data, '-h', '127.0.0.1', '-p', `${port}`, '-k', ''];
 		const [command, ...rest] = dyingWithUs([
 			executable('postgres'),
@@ -61,6 +68,7 @@ export async function testServers(url: string): Promise<TestServers | undefined>
 		const server = {
 			port,
 			url: `postgres://postgres@127.0.0.1:${port}/postgres`,
+			dataDirectory: data,
 			kill: () => kill(child),
 		};
 		running.push(server);
@@ -83,6 +91,13 @@ export async function testServers(url: string): Promise<TestServers | undefined>
 			const copy = ['-D', data, '--write-recovery-conf', '--checkpoint=fast'];
 			await execute(executable('pg_basebackup'), [...source, ...copy], options);
 			return launch(data, []);
+		},
+		async demote({ dataDirectory, port, kill }) {
+			await execute(executable('pg_ctl'), ['stop', '-D', dataDirectory, '-m', 'fast'], options);
+			await kill();
+			await writeFile(join(dataDirectory, 'standby.signal'), '');
+			await chown(join(dataDirectory, 'standby.signal'), uid, gid);
+			return launch(dataDirectory, ['primary_conninfo='], port);
 		},
 		async [Symbol.asyncDispose]() {
 			await Promise.all(running.map((server) => server.kill()));

@@ -27,3 +27,20 @@ test('a malformed text changes nothing', () => {
 	}
 	assert.equal(seen.text, 'v1');
 });
+
+test('a position covers a use without one only when no concurrent call can record the same time', () => {
+	const seen = new Seen();
+	seen.advanceUnplaced('orders', 100_000);
+	seen.place('orders', 7, 119_999);
+	assert.deepEqual([seen.isUnplaced('orders'), seen.isUnplaced('users')], [true, false]);
+	const concurrent = Seen.parse(seen.text) as Seen;
+	seen.place('orders', 8, 120_000);
+	assert.equal(seen.isUnplaced('orders'), false);
+
+	const later = Seen.parse(seen.text) as Seen;
+	later.advanceUnplaced('orders', 0);
+	assert.ok(later.isUnplaced('orders'), 'a clock that is far behind');
+	concurrent.advanceUnplaced('orders', 110_000);
+	seen.merge(concurrent.text);
+	assert.ok(seen.isUnplaced('orders'));
+});

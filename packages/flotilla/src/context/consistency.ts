@@ -14,9 +14,15 @@ export function isConsistency(value: unknown): value is Consistency {
 
 const FORMAT = 'v1';
 
+/** Sessions keep times in this unit, so that most calls do not change them. The clocks of instances may differ by as much. */
+const PERIOD_MS = 10_000;
+
 /**
  * The newest position that a session has seen of each database with replicas: a version vector (Terry et al., "Session
  * Guarantees for Weakly Consistent Replicated Data", 1994). Requests and responses carry it as: `v1 orders=42 users=7`.
+ *
+ * An instance that knows of no replica asks for no position. It records the time instead, as `-orders`. The position counts
+ * again once `--orders`, the time that it is known to include, has caught up. No name of a service begins with a hyphen.
  */
 export class Seen {
 	/** Called when a position has grown. */
@@ -50,6 +56,27 @@ export class Seen {
 		this.#positions.set(database, position);
 		this.#text = undefined;
 		this.onAdvance?.();
+	}
+
+	/** Records that the session has just seen a database, at an unknown position. */
+	advanceUnplaced(database: string, wallMs: number): void {
+		// Only calls that overlap depend on the clocks.
+		const afterPlaced = this.positionIn(`--${database}`) + 1;
+		this.advance(`-${database}`, Math.max(Math.floor(wallMs / PERIOD_MS), afterPlaced));
+	}
+
+	/** Whether the session may have seen more of a database than its position there includes. */
+	isUnplaced(database: string): boolean {
+		return this.positionIn(`-${database}`) > this.positionIn(`--${database}`);
+	}
+
+	/** Records a position that includes all commits before a time. */
+	place(database: string, position: number, wallMs: number): void {
+		this.advance(database, position);
+		// A concurrent call may yet record the current period, or the one before if its clock is behind.
+		const ended = Math.floor(wallMs / PERIOD_MS) - 2;
+		if (this.positionIn(`-${database}`) <= ended)
+			this.advance(`--${database}`, this.positionIn(`-${database}`));
 	}
 
 	/** Records all positions in a string. Returns `false`, and changes nothing, if it is malformed. */

@@ -39,6 +39,10 @@ export const databaseLimits = {
 	replicaTimeoutMs: 1_000,
 	/** How long a read replica still serves `eventual` reads after it has been promoted. */
 	promotedReplicaMs: 10_000,
+	/** How long a read replica may lack the mark of a new run of its primary; then it is reported, and serves no reads until it has it. */
+	historyMarkMs: 10_000,
+	/** Delay between the writes of that mark, while the read replica lacks it. */
+	historyRetryMs: 1_000,
 	/** How long reads go to the primary after its read replica has failed. */
 	replicaCooldownMs: 5_000,
 } as const;

@@ -24,6 +24,8 @@ export interface Database {
 	readonly hostedBy?: string | undefined;
 	/** A copy for `causal` and `eventual` reads; absent if there is none, so that all reads are strong. */
 	readonly replica?: ReadReplica | undefined;
+	/** Without `replica`: whether other instances may read one, so that sessions must record their use of it. Default: `false`. */
+	readonly mayHaveReplica?: boolean | undefined;
 	/**
 	 * A connection that ordinary work cannot occupy, for the short `read-committed` transactions of leases and health checks.
 	 * Absent if the engine has no connections to run out of.
@@ -177,6 +179,9 @@ export interface ReadReplica {
 	 * the database never had must cost no more than a strong read.
 	 */
 	snapshot<T>(work: (session: SqlSession) => Promise<T>, read: ReplicaRead): Promise<T>;
+
+	/** Called once after the migrations. `report` gets the reason whenever the copy ceases to serve reads. */
+	start?(report: (problem: string) => void): void;
 
 	/** Resolves if the copy can serve reads, which keeps its process ready without the primary. `undefined`: it has no check. */
 	check?(): Promise<unknown> | undefined;

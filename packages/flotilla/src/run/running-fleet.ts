@@ -262,6 +262,11 @@ export class RunningFleet implements Fleet {
 	async start(): Promise<void> {
 		for (const feature of this.#features) await feature.load?.();
 		for (const feature of this.#features) await feature.start?.();
+		for (const [service, { replica }] of this.#databases) {
+			replica?.start?.((reason) =>
+				this.telemetry.log('warn', 'the standby serves no reads', { service, reason }),
+			);
+		}
 		await this.#peers.listen();
 		const { instance, address } = this.#peers;
 		if (address !== undefined) {

@@ -43,7 +43,8 @@ async function checkClock({ units, host, telemetry, limits }: FeatureParts): Pro
 	let lastMs = 0;
 	for (const { database } of units.values()) {
 		const newest = sql`select max(expires_at_ms) from flotilla_once`;
-		const both = sql`select (${newest}) as last, (${newest} where expires_at_ms < ${untilMs}) as near`;
+		// The marks of a server's history never expire.
+		const both = sql`select (${newest} where scope <> 'history') as last, (${newest} where expires_at_ms < ${untilMs}) as near`;
 		const { rows } = await database.snapshot((session) => session.query(both), 'read-committed');
 		if (Number(rows[0]?.near) > fromMs) return;
 		lastMs = Math.max(lastMs, Number(rows[0]?.last));

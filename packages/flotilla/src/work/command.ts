@@ -71,7 +71,7 @@ export class CommandRunner {
 			call.operation.idempotent
 				? runHandler(handler, input, call)
 				: this.#runOnce(handler, input, call);
-		return this.#unit.replicaReads?.command(run) ?? run;
+		return this.#unit.sessions?.command(run) ?? run;
 	}
 
 	/** See `LocalOperation.hasRecord`. */

@@ -1,36 +1,37 @@
 import type { CallAdmission } from '../call/admission/call-admission.ts';
-import type { CallContext } from '../call/call-context.ts';
 import type { Context } from '../context/context.ts';
-import { isDeclaredError } from '../contract/declared-error.ts';
 import type { Database, ReadReplica, SqlSession, Transactions } from '../host/database.ts';
+import type { Host } from '../host/host.ts';
 import type { Histogram } from '../telemetry/histogram.ts';
 import type { Telemetry } from '../telemetry/telemetry.ts';
 import { admittedSnapshot } from './admitted-snapshot.ts';
-
-type Handler = (input: never, call: never) => unknown;
+import { SessionObserver } from './session-observer.ts';
 
 interface ReplicaReadsParts {
 	readonly database: Database;
+	readonly host: Pick<Host, 'clock'>;
 	readonly telemetry: Telemetry;
 	readonly admission?: Pick<CallAdmission, 'enterDatabase'> | undefined;
 }
 
 /** Reads a database that has a replica at the level of each call, and records in the session of the call what it has seen. */
 export class ReplicaReads {
+	readonly sessions: SessionObserver;
 	readonly #database: Database;
 	readonly #replica: ReadReplica;
 	readonly #admission: ReplicaReadsParts['admission'];
 	readonly #ages: Readonly<Record<'causal' | 'eventual', Histogram>>;
 
-	constructor(
-		replica: ReadReplica,
-		{ database, telemetry: { metrics }, admission }: ReplicaReadsParts,
-	) {
+	constructor(replica: ReadReplica, { database, host, telemetry, admission }: ReplicaReadsParts) {
 		this.#admission = admission;
 		this.#database = database;
 		this.#replica = replica;
+		this.sessions = new SessionObserver(async (seen) => {
+			const askedAtMs = host.clock.wallMs();
+			seen.place(database.name, await replica.position(), askedAtMs);
+		});
 		const agesOf = (consistency: string): Histogram =>
-			metrics.histogram(
+			telemetry.metrics.histogram(
 				'flotilla.read.age',
 				'Time since the replica that served a read was last known to be up to date.',
 				{ 'db.namespace': database.name, consistency },
@@ -45,10 +46,12 @@ export class ReplicaReads {
 		const atLeast =
 			consistency === 'eventual'
 				? 0
-				: seen && Math.max(...databases.map((one) => seen.positionIn(one)));
-		// A caller without a session may have seen anything.
+				: seen?.isUnplaced(name) === false
+					? Math.max(...databases.map((one) => seen.positionIn(one)))
+					: undefined;
+		// A caller without a session, or without its position, may have seen anything.
 		if (consistency === 'strong' || atLeast === undefined) {
-			return this.#observed(context, () => this.#onPrimary(work, context));
+			return this.sessions.read(context, () => this.#onPrimary(work, context));
 		}
 		const saw = (position: number, ageMs: number): void => {
 			seen?.advance(name, position);
@@ -72,34 +75,5 @@ export class ReplicaReads {
 
 	#onPrimary<T>(work: (session: SqlSession) => Promise<T>, context: Context): Promise<T> {
 		return admittedSnapshot(this.#admission?.enterDatabase(context, 'reads'), this.#database, work);
-	}
-
-	/** Wraps a whole command, because its result may also come from an earlier attempt, a concurrent one, or stored work. */
-	command(run: Handler): Handler {
-		return (input, call: CallContext) =>
-			this.#observed(
-				call,
-				async () => run(input, call as never),
-				() => !call.operation.idempotent || call.command?.effect !== 'none',
-			);
-	}
-
-	/** Advances the session after a result. A declared error is a result too. */
-	async #observed<T>(
-		{ seen }: Context,
-		work: () => Promise<T>,
-		usedDatabase = () => true,
-	): Promise<T> {
-		let hasSeen = false;
-		try {
-			const result = await work();
-			hasSeen = usedDatabase();
-			return result;
-		} catch (error) {
-			hasSeen = isDeclaredError(error);
-			throw error;
-		} finally {
-			if (hasSeen) seen?.advance(this.#database.name, await this.#replica.position());
-		}
 	}
 }

@@ -21,6 +21,7 @@ import { findRecord, type RecordKey } from './idempotency-store.ts';
 import type { Quarantine } from './quarantine.ts';
 import { ReplicaReads } from './replica-reads.ts';
 import type { ResultCipher } from './result-cipher.ts';
+import { SessionObserver } from './session-observer.ts';
 import type { EnterFence, TenantFence } from './tenant-fence.ts';
 import { type Idempotency, type Outcome, TransactionBody } from './transaction-body.ts';
 import { rejectCancelled, transactionContext } from './transaction-context.ts';
@@ -65,6 +66,8 @@ export class UnitOfWork {
 	fence: TenantFence | undefined;
 	/** `undefined` for a database without a replica. */
 	readonly replicaReads: ReplicaReads | undefined;
+	/** `undefined` if no instance can read a replica. */
+	readonly sessions: SessionObserver | undefined;
 	/** The time by which idempotency records expire. */
 	readonly expiry: ExpiryClock;
 	/** Records the retries of the background work of this service. */
@@ -77,6 +80,7 @@ export class UnitOfWork {
 		const { database } = parts;
 		const replica = parts.isSharded ? undefined : database.replica;
 		this.replicaReads = replica && new ReplicaReads(replica, parts);
+		this.sessions = this.replicaReads?.sessions ?? unplacedSessionsOf(parts);
 		if (replica !== undefined) parts.admission?.addReplica(parts.contract.name);
 		this.handles = new Handles(database.dialect, parts.limits);
 		this.expiry = new ExpiryClock(parts.host.clock);
@@ -171,9 +175,15 @@ export class UnitOfWork {
 		const within = transactionContext(context);
 		const mayLag =
 			this.replicaReads !== undefined && (context.consistency ?? 'strong') !== 'strong';
-		const take: SnapshotRequest['take'] = (use) =>
-			this.replicaReads?.snapshot(use, context) ??
-			admittedSnapshot(admission?.enterDatabase(context, 'reads'), database, use);
+		const { replicaReads, sessions } = this;
+		const take: SnapshotRequest['take'] = (use) => {
+			if (replicaReads !== undefined) return replicaReads.snapshot(use, context);
+			if (sessions === undefined)
+				return admittedSnapshot(admission?.enterDatabase(context, 'reads'), database, use);
+			return sessions.read(context, () =>
+				admittedSnapshot(admission?.enterDatabase(context, 'reads'), database, use),
+			);
+		};
 		const request = { after, mayLag, take, cancellation: context.cancellation };
 		const run = async (session: SqlSession): Promise<T> => {
 			rejectCancelled(context);
@@ -196,6 +206,16 @@ export class UnitOfWork {
 			return stored && decryptedRecord(stored, this.cipher);
 		});
 	}
+}
+
+/** A position would cost a round trip, also in the many apps without any replica. */
+function unplacedSessionsOf({
+	database,
+	host,
+	isSharded,
+}: UnitOfWorkParts): SessionObserver | undefined {
+	if (isSharded || !database.mayHaveReplica) return undefined;
+	return new SessionObserver((seen) => seen.advanceUnplaced(database.name, host.clock.wallMs()));
 }
 
 /** Whether a concurrent run with the same key may have caused the error. */

@@ -27,6 +27,11 @@ export class ServerContinuity implements Continuity {
 		this.#open = open;
 	}
 
+	/** The `ServerConnection.serverRun` of the connections that it admits. */
+	get run(): string {
+		return this.#run?.id ?? '';
+	}
+
 	onBreak(listener: () => void): void {
 		this.#listeners.push(listener);
 	}

@@ -85,6 +85,7 @@ export interface ServerDatabaseOptions {
 	readonly rerunShare: number;
 	/** A read replica, which gets a separate pool of up to `connectionsMax` connections. */
 	readonly replica?: ReplicaServer | undefined;
+	readonly mayHaveReplica?: Database['mayHaveReplica'];
 	readonly openSession?: Database['openSession'];
 	/** Receives the states of transactions and their groups. */
 	readonly onState?: Host['onState'];
@@ -133,7 +134,7 @@ export class ServerDatabase implements Database {
 	private constructor(
 		options: ServerDatabaseOptions,
 		notifications: Notifications,
-		continuity: Continuity,
+		continuity: ServerContinuity,
 	) {
 		const { name, dialect, connectionsMax, clock, endOfTurn } = options;
 		this.name = name;
@@ -205,7 +206,7 @@ export class ServerDatabase implements Database {
 			});
 		}
 		notifications.fallBackTo(() => new PolledMessages(this, String(options.random.next())));
-		const parts = { primary: this, clock, detector };
+		const parts = { primary: this, clock, detector, continuity };
 		const { replica } = options;
 		const source = replica?.connect && { connect: replica.connect, shared: replica.shared };
 		const pool = source && poolOf(source, { name, sharing, connectionsMax, queuedMax });
@@ -239,6 +240,10 @@ export class ServerDatabase implements Database {
 
 	async sharingObstacles(): Promise<readonly SharingObstacle[]> {
 		return this.#isGroupCommitOff ? [switchedOff] : this.#sharing.obstacles();
+	}
+
+	get mayHaveReplica(): boolean | undefined {
+		return this.#options.mayHaveReplica;
 	}
 
 	get replica(): ReadReplica | undefined {

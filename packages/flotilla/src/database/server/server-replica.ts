@@ -4,6 +4,7 @@ import type {
 	Database,
 	ReadReplica,
 	ReplicaRead,
+	SqlResult,
 	SqlSession,
 	SqlStatement,
 } from '../../host/database.ts';
@@ -11,7 +12,9 @@ import { databaseLimits } from '../limits.ts';
 import type { ExternalAwaitDetector } from '../session/external-await.ts';
 import type { RunOutcome } from '../session/session-run.ts';
 import type { Connections, ServicePool } from './connection-pool.ts';
+import { type HistoryMarks, ReplicaHistory } from './replica-history.ts';
 import type { ServerConnection } from './server-connection.ts';
+import type { ServerContinuity } from './server-continuity.ts';
 import { ServerTransaction } from './server-transaction.ts';
 import type { SharedPool } from './shared-connections.ts';
 
@@ -28,6 +31,8 @@ export interface ReplicaServer {
 	readonly committed: SqlStatement;
 	/** For the replica: one row with its `position` and `age_ms`, or none if it has ceased to be a replica. */
 	readonly applied: SqlStatement;
+	/** Unset if a replica cannot have another history than the primary. */
+	readonly marks?: HistoryMarks | undefined;
 }
 
 /** Stands for an unknown position. No replica reaches it, so the primary serves the session from then on. */
@@ -36,23 +41,36 @@ const UNREACHABLE = Number.MAX_SAFE_INTEGER;
 interface Progress {
 	readonly position: number;
 	readonly ageMs: number;
-	readonly isPromoted: boolean;
+	/** Whether the position is one in the history of the primary. */
+	readonly isComparable: boolean;
 }
 
-interface ServerReplicaParts extends Pick<ReplicaServer, 'committed' | 'applied'> {
-	readonly primary: Pick<Database, 'name' | 'snapshot'>;
+const historyProblems = {
+	diverged:
+		'has another history than the primary, as a former primary or a standby of another cluster does. Rewind it, or create it again',
+	overdue:
+		'has not received what the primary wrote some time ago. It lags, follows another server, or has another history',
+} as const;
+
+interface ServerReplicaParts extends Pick<ReplicaServer, 'committed' | 'applied' | 'marks'> {
+	readonly primary: Pick<Database, 'name' | 'snapshot' | 'transaction'>;
+	readonly continuity: Pick<ServerContinuity, 'run' | 'onBreak'>;
 	readonly pool: ServicePool | undefined;
 	readonly clock: Pick<Clock, 'setTimer' | 'monotonicMs'>;
 	readonly detector: ExternalAwaitDetector;
 }
 
 /**
- * Reads from the replica of a database server. The primary is used whenever the replica lags the session, is unavailable, or
- * lacks a migration.
+ * Reads from the replica of a database server. The primary is used whenever the replica lags the session, is unavailable,
+ * lacks a migration, or is not known to be on the history of the primary.
  */
 export class ServerReplica implements ReadReplica {
 	readonly #parts: ServerReplicaParts;
 	readonly #pool: Connections | undefined;
+	readonly #history: ReplicaHistory | undefined;
+	#onProblem: ((problem: string) => void) | undefined;
+	/** The last one since the replica has followed the primary. */
+	#problem: string | undefined;
 	/** When the replica was last seen to follow the primary. */
 	#followedAtMs = Number.NEGATIVE_INFINITY;
 	#restsUntilMs = Number.NEGATIVE_INFINITY;
@@ -61,7 +79,22 @@ export class ServerReplica implements ReadReplica {
 	constructor(parts: ServerReplicaParts) {
 		this.#parts = parts;
 		this.#pool = parts.pool?.lane('ordinary');
+		const { marks, pool } = parts;
+		const own = { position: () => this.position(), report: this.#report };
+		this.#history = marks && pool && new ReplicaHistory({ ...parts, marks, ...own });
 	}
+
+	start(report: (problem: string) => void): void {
+		this.#onProblem = report;
+		// A partition may begin before the first weak read.
+		this.#history?.refresh();
+		this.#parts.continuity.onBreak(() => this.#history?.refresh());
+	}
+
+	readonly #report = (problem: string): void => {
+		if (problem !== this.#problem) this.#onProblem?.(problem);
+		this.#problem = problem;
+	};
 
 	/** Never rejects, because the work that asks for it has already succeeded. */
 	async position(): Promise<number> {
@@ -95,7 +128,10 @@ export class ServerReplica implements ReadReplica {
 	}
 
 	check(): Promise<unknown> | undefined {
-		return this.#pool?.use((connection) => this.#progressOf(connection));
+		return this.#pool?.use(async (connection) => {
+			if ((await this.#provenProgressOf(connection)) === undefined)
+				throw this.#unavailable('is not yet known to follow the primary');
+		});
 	}
 
 	async close(): Promise<void> {
@@ -113,7 +149,8 @@ export class ServerReplica implements ReadReplica {
 		const acquired = pool.acquire();
 		try {
 			return await this.#readOn(await this.#inTime(acquired), work, read);
-		} catch {
+		} catch (error) {
+			if (isFlotillaError(error)) this.#report(error.message);
 			this.#restsUntilMs = clock.monotonicMs() + databaseLimits.replicaCooldownMs;
 			return undefined;
 		} finally {
@@ -131,9 +168,9 @@ export class ServerReplica implements ReadReplica {
 		{ atLeast, saw }: ReplicaRead,
 	): Promise<RunOutcome<T> | undefined> {
 		// Not inside the snapshot: there the position may be newer than the rows.
-		const before = await this.#progressOf(connection);
-		// The positions of a promoted replica say nothing about what it has of its former primary.
-		if ((before.isPromoted ? 0 : before.position) < atLeast) return undefined;
+		const before = await this.#provenProgressOf(connection);
+		if (before === undefined || (before.isComparable ? before.position : 0) < atLeast)
+			return undefined;
 		const transaction = new ServerTransaction(connection, { readOnly: true, losses: 0 });
 		const ran = await this.#parts.detector.run(
 			(statement) => transaction.execute(statement),
@@ -146,25 +183,50 @@ export class ServerReplica implements ReadReplica {
 		return outcome;
 	}
 
+	/** Returns `undefined` while the history of the replica is unknown. */
+	async #provenProgressOf(connection: ServerConnection): Promise<Progress | undefined> {
+		const history = this.#history;
+		// Both take one round trip, in this order.
+		const [progress, runs = []] = await Promise.all([
+			this.#progressOf(connection),
+			history?.marksIn((statement) => this.#ask(connection, statement)),
+		]).catch((error) => {
+			void connection.close();
+			throw error;
+		});
+		if (!progress.isComparable) return progress;
+		const verdict = history?.judge(runs, progress.position) ?? 'current';
+		if (verdict === 'unproven') return undefined;
+		if (verdict === 'diverged' || verdict === 'overdue')
+			throw this.#unfit(historyProblems[verdict]);
+		this.#followedAtMs = this.#parts.clock.monotonicMs();
+		if (verdict === 'earlier') return { ...progress, isComparable: false };
+		this.#problem = undefined;
+		return progress;
+	}
+
 	async #progressOf(connection: ServerConnection): Promise<Progress> {
 		const { applied, committed, clock } = this.#parts;
-		const start = { readOnly: true, endsAtOnce: true, losses: 0 };
-		const ask = async (statement: SqlStatement) =>
-			(await this.#inTime(connection.execute(statement, start))).rows[0];
 		try {
-			const row = await ask(applied);
-			if (row !== undefined) {
-				this.#followedAtMs = clock.monotonicMs();
-				return { position: Number(row.position), ageMs: Number(row.age_ms), isPromoted: false };
-			}
+			const [row] = (await this.#ask(connection, applied)).rows;
+			if (row !== undefined)
+				return { position: Number(row.position), ageMs: Number(row.age_ms), isComparable: true };
 			// It bridges the time until this process has left the former primary. If that lives on, the copy only gets older.
 			const ageMs = clock.monotonicMs() - this.#followedAtMs;
-			if (ageMs > databaseLimits.promotedReplicaMs) throw this.#unavailable('follows no primary');
-			return { position: Number((await ask(committed))?.position), ageMs, isPromoted: true };
+			if (ageMs > databaseLimits.promotedReplicaMs) throw this.#unfit('follows no primary');
+			// The positions of a promoted replica say nothing about what it has of its former primary.
+			const { rows } = await this.#ask(connection, committed);
+			return { position: Number(rows[0]?.position), ageMs, isComparable: false };
 		} catch (error) {
 			void connection.close();
 			throw error;
 		}
+	}
+
+	#ask(connection: ServerConnection, statement: SqlStatement): Promise<SqlResult> {
+		return this.#inTime(
+			connection.execute(statement, { readOnly: true, endsAtOnce: true, losses: 0 }),
+		);
 	}
 
 	#inTime<T>(result: Promise<T>): Promise<T> {
@@ -174,6 +236,13 @@ export class ServerReplica implements ReadReplica {
 			);
 			void result.then(resolve, reject).finally(() => timer.cancel());
 		});
+	}
+
+	/** Reports a problem that does not pass by itself, also if only a health check finds it. */
+	#unfit(problem: string): FlotillaError {
+		const error = this.#unavailable(problem);
+		this.#report(error.message);
+		return error;
 	}
 
 	#unavailable(problem: string): FlotillaError {

@@ -132,48 +132,17 @@ test('a standby that has left the history of the primary serves no reads', optio
 	await assertAvoidsStandby(started, promoted, /another history/);
 });
 
-test(
-	'a standby that was promoted by mistake serves no reads, also as a standby again',
-	options,
-	async (t) => {
-		await using servers = await testServers(server as string);
-		if (servers === undefined) return t.skip('the server binaries are not on this machine');
-		const primary = await primaryOf(servers);
-		const standby = await servers.follow(primary);
-		const layout = { hosts: [primary], standby };
-		await using running = await instanceOn(servers, t, layout);
-		await running.untilServedBy(standby, 'causal');
-		await runAsAdministrator(standby.url, 'select pg_promote()');
-		await advance(standby);
-		await using started = await instanceOn(servers, t, layout);
-		await assertAvoidsStandby(started, primary, /follows no primary/);
-		await servers.demote(standby);
-		await assertAvoidsStandby(running, primary, /another history/);
-	},
-);
-
-test('a standby of another cluster serves no reads', options, async (t) => {
+test('causal reads see the writes of their session beside one primary', options, async (t) => {
 	await using servers = await testServers(server as string);
 	if (servers === undefined) return t.skip('the server binaries are not on this machine');
-	const [primary, other] = [await primaryOf(servers), await primaryOf(servers)];
-	await (await instanceOn(servers, t, { hosts: [other] }))[Symbol.asyncDispose]();
-	await advance(other);
-	const standby = await servers.demote(other);
-	await using instance = await instanceOn(servers, t, { hosts: [primary], standby });
-	await assertAvoidsStandby(instance, primary, /another history/);
-});
+	const primary = await primaryOf(servers);
+	const standby = await servers.follow(primary);
+	const hosts = [primary];
+	await using beside = await instanceOn(servers, t, { hosts, standby });
+	await beside.untilServedBy(standby, 'causal');
 
-test(
-	'a session keeps what it has seen on an instance that knows of no standby',
-	options,
-	async (t) => {
-		await using servers = await testServers(server as string);
-		if (servers === undefined) return t.skip('the server binaries are not on this machine');
-		const primary = await primaryOf(servers);
-		const standby = await servers.follow(primary);
-		await using plain = await instanceOn(servers, t, { hosts: [primary] });
-		await using beside = await instanceOn(servers, t, { hosts: [primary], standby });
-		await beside.untilServedBy(standby, 'causal');
+	await t.test('also if they went through an instance that knows of no standby', async () => {
+		await using plain = await instanceOn(servers, t, { hosts });
 		await runAsAdministrator(standby.url, 'select pg_wal_replay_pause()');
 		const [writer, reader] = [new Seen(), new Seen()];
 		await plain.add(writer);
@@ -189,5 +158,25 @@ test(
 		await runAsAdministrator(standby.url, 'select pg_wal_replay_resume()');
 		await beside.untilServedBy(standby, 'causal', older);
 		assert.doesNotMatch(beside.logged.join(), /history/);
-	},
-);
+	});
+
+	await t.test('also if the standby was promoted by mistake, or is a standby again', async () => {
+		await runAsAdministrator(standby.url, 'select pg_promote()');
+		await advance(standby);
+		await using started = await instanceOn(servers, t, { hosts, standby });
+		await assertAvoidsStandby(started, primary, /follows no primary/);
+		await servers.demote(standby);
+		await assertAvoidsStandby(beside, primary, /another history/);
+	});
+
+	await t.test('also if the standby belongs to another cluster', async () => {
+		const other = await primaryOf(servers);
+		await (await instanceOn(servers, t, { hosts: [other] }))[Symbol.asyncDispose]();
+		await advance(other);
+		await using instance = await instanceOn(servers, t, {
+			hosts,
+			standby: await servers.demote(other),
+		});
+		await assertAvoidsStandby(instance, primary, /another history/);
+	});
+});

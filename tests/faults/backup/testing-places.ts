@@ -64,7 +64,7 @@ export function openPlaces() {
 			const dataDir = newPath();
 			opened.defer(() => dropDatabases(prefix));
 			if (layout === 'database')
-				return { dataDir, logLevel: 'error', databases: postgres({ url, prefix }) };
+				return { dataDir, logLevel: 'error', databases: postgres({ url, prefix, layout }) };
 			await administer(`create database ${prefix}`);
 			return {
 				dataDir,

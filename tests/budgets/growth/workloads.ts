@@ -71,7 +71,7 @@ const jobs = (size: number, state: string, group = `''`): string[] => [
 	`insert into flotilla_jobs (id, service, operation, input, context, idempotency_key, priority, state, due_ms,
 			failed_attempts, error, sent_at_ms, place, group_key, since_version)
 		select ${id}, 'mailer', 'mailer@1/send', '', '{}', ${id}, 1, ${state},
-			case when ${state} = 'delayed' then 3e12 else 0 end, 0, '', n, n, ${group}, 1 from ${numbers(size)}`,
+			case when ${state} = 'delayed' then 3e12 when ${state} = 'rejected' then n else 0 end, 0, '', n, n, ${group}, 1 from ${numbers(size)}`,
 ];
 
 /** The oldest three have failed, and the next three run. */
@@ -183,6 +183,8 @@ export const workloads: readonly Workload[] = [
 	},
 	{
 		name: 'deleting old events',
+		// All later workloads run beside that snapshot too.
+		prepare: (metered) => metered.holdSnapshot(),
 		isLinear: true,
 		run: async (database) => {
 			while ((await database.transaction((session) => deleteOldEvents(session, 2e12))) > 0);
@@ -266,7 +268,9 @@ export const workloads: readonly Workload[] = [
 		isLinear: true,
 		run: async (database) => {
 			// It logs only for sagas that never started.
-			while (await sweepSagas({ database, clock, limits, log: undefined as never }));
+			const parts = { database, clock, limits, log: undefined as never };
+			for (let fromMs: number | undefined = 0; fromMs !== undefined;)
+				fromMs = await sweepSagas(parts, fromMs);
 		},
 	},
 	{

@@ -10,9 +10,14 @@ import { deleteEpochsBefore } from './epoch-table.ts';
 import { horizon } from './horizon.ts';
 import { deletedUntil, isDeleted } from './log.ts';
 
+/** Beside an open snapshot the index keeps its dead entries, which each batch would otherwise read again. */
+const isKept = sql`position > ${deletedUntil}`;
+
 /** Deletes the events up to a position, and records it. @param until 0 deletes nothing. @returns How many. */
 async function deleteUntil(session: SqlSession, until: number): Promise<number> {
-	const { changes } = await session.query(sql`delete from flotilla_log where position <= ${until}`);
+	const { changes } = await session.query(
+		sql`delete from flotilla_log where ${isKept} and position <= ${until}`,
+	);
 	await session.query(sql`
 		update flotilla_start_points set position = ${until} where ${isDeleted} and position < ${until}`);
 	if (changes > 0) await deleteEpochsBefore(session, until);
@@ -35,12 +40,12 @@ export async function deleteOldEvents(session: SqlSession, beforeMs: number): Pr
 	const bounds = Object.values(rows[0] ?? {});
 	const until = Math.min(...bounds.map((at) => (at === null ? Infinity : Number(at))));
 	const oldest = sql`
-		select position, stream, emitted_at_ms from flotilla_log where position is not null
+		select position, stream, emitted_at_ms from flotilla_log where ${isKept}
 		order by position limit ${eventLimits.sweepBatchSize}`;
 	const old = await session.query(sql`
 		select coalesce(max(position), 0) as position from (
 			select position from flotilla_log
-			where position <= ${Math.min(until, Number.MAX_SAFE_INTEGER)} and emitted_at_ms < ${beforeMs}
+			where ${isKept} and position <= ${Math.min(until, Number.MAX_SAFE_INTEGER)} and emitted_at_ms < ${beforeMs}
 				and stream is null and position < ${horizon} and position < coalesce(
 					(select min(position) from (${oldest}) as oldest
 						where stream is not null or emitted_at_ms >= ${beforeMs}),

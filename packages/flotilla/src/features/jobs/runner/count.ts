@@ -25,6 +25,7 @@ export class JobCount {
 	readonly #age: Gauge;
 	readonly #sweeper: BackgroundTask;
 	#countedMs = Number.NEGATIVE_INFINITY;
+	#sweptUntilMs = 0;
 	#tookMs = 0;
 	#total = 0;
 	/** The jobs that this instance has enqueued since the last count. */
@@ -125,11 +126,12 @@ export class JobCount {
 	/** Goes on until none is left, however rare the counts are. */
 	async #sweep(): Promise<void> {
 		const { database, clock, limits } = this.#parts;
-		const hasMore = await database.transaction(
-			(session) =>
-				deleteRejected(session, sharedNow(database, clock), limits.rejectedJobRetentionMs),
+		const batch = { retentionMs: limits.rejectedJobRetentionMs, fromMs: this.#sweptUntilMs };
+		const nextMs = await database.transaction(
+			(session) => deleteRejected(session, sharedNow(database, clock), batch),
 			'read-committed',
 		);
-		if (hasMore) this.#sweeper.wake();
+		this.#sweptUntilMs = nextMs ?? 0;
+		if (nextMs !== undefined) this.#sweeper.wake();
 	}
 }

@@ -201,19 +201,24 @@ export async function countJobs(
 	return { due: 0, delayed: 0, retrying: 0, failed: 0, ...counts, waitedMs, rest };
 }
 
-/** Deletes some of the jobs that ended with a declared error long ago. Returns whether there may be more. */
+/**
+ * Deletes some of the jobs that ended with a declared error long ago.
+ *
+ * @param fromMs The result of the previous batch, or 0. Beside an open snapshot, the index keeps the entries before it.
+ * @returns `undefined` if none is left.
+ */
 export async function deleteRejected(
 	session: SqlSession,
 	now: Sql,
-	retentionMs: number,
-): Promise<boolean> {
+	{ retentionMs, fromMs }: { readonly retentionMs: number; readonly fromMs: number },
+): Promise<number | undefined> {
 	const { rows } = await session.query(sql`
-		select entry from flotilla_jobs where ${isRejected} and due_ms < ${now} - ${retentionMs}
+		select entry, due_ms from flotilla_jobs where ${isRejected} and due_ms >= ${fromMs} and due_ms < ${now} - ${retentionMs}
 		order by due_ms limit ${jobLimits.sweepBatchSize}`);
-	if (rows.length === 0) return false;
+	if (rows.length === 0) return undefined;
 	// An operator may have retried one. With a subquery, or a plain comparison, PostgreSQL may read all rejected jobs.
 	await session.query(sql`
 		delete from flotilla_jobs
 		where entry in (${list(rows.map(({ entry }) => Number(entry)))}) and coalesce(state, '') = 'rejected'`);
-	return rows.length === jobLimits.sweepBatchSize;
+	return rows.length === jobLimits.sweepBatchSize ? Number(rows.at(-1)?.due_ms) : undefined;
 }

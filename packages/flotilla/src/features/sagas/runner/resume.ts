@@ -50,7 +50,8 @@ export class SagaResumer {
 	#polledAtMs = Number.NEGATIVE_INFINITY;
 	/** When the epochs of slow sagas were last compared with the database, on the monotonic clock. */
 	#comparedAtMs = Number.NEGATIVE_INFINITY;
-	#hasMoreToSweep = false;
+	/** Set while a sweep has more to delete. */
+	#sweptUntilMs: number | undefined;
 
 	constructor(parts: SagaResumerParts) {
 		this.#parts = parts;
@@ -109,8 +110,9 @@ export class SagaResumer {
 		}
 		const waitMs = hasInFlight ? await this.#takeIdle() : sagaLimits.countIntervalMs;
 		const hasCounted = await count.refresh();
-		if (hasCounted || this.#hasMoreToSweep) this.#hasMoreToSweep = await sweepSagas(this.#parts);
-		return this.#hasMoreToSweep ? 0 : waitMs;
+		if (hasCounted || this.#sweptUntilMs !== undefined)
+			this.#sweptUntilMs = await sweepSagas(this.#parts, this.#sweptUntilMs);
+		return this.#sweptUntilMs === undefined ? waitMs : 0;
 	}
 
 	/** Aborts the slow sagas that were cancelled or taken over. A fast one notices that at its next write. */

@@ -31,7 +31,7 @@ export const FOR_ORMS: readonly string[] = ['@flotilla/orm', '@flotilla/pglite']
 /** Third-party packages. A test keeps their versions equal to those of this repository. */
 export const OTHERS = {
 	// With any other version, each package of the platform would install its own copy.
-	dependencies: { zod: '4.7.3' },
+	dependencies: { zod: '4.7.4' },
 	devDependencies: { '@types/node': '^26.0.0', typescript: '^7.1.2' },
 } as const;
 

@@ -1,5 +1,6 @@
 import { bearerToken, credentials } from '@flotilla/gateway';
 import type { Fleet } from 'flotilla/run';
+import lock from '../../../examples/shop/app/contracts.lock.json' with { type: 'json' };
 import { customerTokens } from '../../../examples/shop/app/src/customer-tokens.ts';
 import { links } from '../../../examples/shop/app/src/links.ts';
 
@@ -12,5 +13,5 @@ export default {
 			credentials(bearerToken({ token, principal }), await customerTokens(fleet)),
 	},
 	graphql: { links },
-	grpc: true,
+	grpc: { lock },
 };

@@ -43,19 +43,24 @@ export function sqlOf(strings: readonly string[], parameters: SqlParameter[]): S
 	let pieces: (readonly string[] | undefined)[] | undefined;
 	for (let index = 0; index < parameters.length; index++) {
 		const parameter = parameters[index];
-		if (parameter === undefined) parameters[index] = null;
-		else if (isSql(parameter)) {
+		if (isSql(parameter)) {
 			pieces ??= new Array(parameters.length);
 			pieces[index] = parameter.strings;
 			count += parameter.values.length - 1;
 		}
 	}
-	if (pieces === undefined) return new Piece(strings, parameters as SqlValue[]);
+	// A write to `parameters` in that loop makes V8 discard the optimized code of this function again and again.
+	if (pieces === undefined) {
+		const values = parameters.includes(undefined)
+			? parameters.map((one) => one ?? null)
+			: parameters;
+		return new Piece(strings, values as SqlValue[]);
+	}
 	if (parameters.length === 1 && strings[0] === '' && strings[1] === '')
 		return parameters[0] as Sql;
 	const values = new Array<SqlValue>(count);
 	for (let index = 0, at = 0; index < parameters.length; index++) {
-		if (pieces[index] === undefined) values[at++] = parameters[index] as SqlValue;
+		if (pieces[index] === undefined) values[at++] = (parameters[index] ?? null) as SqlValue;
 		else for (const value of (parameters[index] as Sql).values) values[at++] = value;
 	}
 	return new Piece(combinedStrings(strings, pieces), values);

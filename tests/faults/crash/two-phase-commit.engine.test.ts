@@ -9,9 +9,14 @@ import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { postgres } from '@flotilla/postgres';
-import { FlotillaError } from 'flotilla';
-import type { Database, Databases } from 'flotilla/engine';
+import { FlotillaError, type Sql, sql } from 'flotilla';
+import type { Database, Databases, SqlSession } from 'flotilla/engine';
 import { type Address, run } from 'flotilla/run';
+import {
+	decisionsMigration,
+	forgetCommit,
+	recover,
+} from '../../../packages/flotilla/src/features/two-phase-commit/decisions.ts';
 import {
 	Dollars,
 	Euros,
@@ -122,6 +127,35 @@ async function untilResponse<T>(call: () => Promise<T>): Promise<T> {
 		}
 	}
 }
+
+test('a recovery has an outcome while its commit is being forgotten', { skip }, async () => {
+	await using opened = new AsyncDisposableStack();
+	const url = server ?? '';
+	const prefix = `atomic_${randomUUID().slice(0, 8)}_`;
+	opened.defer(() => dropSchemas(url, prefix));
+	const databases = postgres({ url, layout: 'schema', prefix });
+	const database = await databases.open('exchange', { directory: '' });
+	opened.defer(() => database.close());
+	await database.exclusive((session) =>
+		session.script(
+			`${decisionsMigration.sql} insert into flotilla_decisions values ('one', 'commit', '[]', 0)`,
+		),
+	);
+	const begun = Promise.withResolvers<void>();
+	const forgotten = begun.promise.then(() => forgetCommit(database, 'one'));
+	const forgetting = (session: SqlSession) => ({
+		query: async (statement: Sql) => {
+			const result = await session.query(statement);
+			begun.resolve();
+			await session.query(sql`select 1 from pg_sleep(0.3)`);
+			return result;
+		},
+	});
+	const transaction: Database['transaction'] = (work, isolation) =>
+		database.transaction((session) => work(forgetting(session) as never), isolation);
+	assert.equal(await recover({ transaction } as Database, 'one', 0), 'commit');
+	await forgotten;
+});
 
 async function dropSchemas(url: string, prefix: string): Promise<void> {
 	const databases = postgres({ url, layout: 'schema', prefix });

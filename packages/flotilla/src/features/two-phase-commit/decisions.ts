@@ -56,16 +56,18 @@ export async function findOutcome(
 /** Aborts a transaction that nobody works on, unless it is decided. Returns the decision. */
 export function recover(database: Database, transaction: string, nowMs: number): Promise<Outcome> {
 	return database.transaction(async (session) => {
-		await session.query(sql`
+		// One statement writes and reads, because a commit can be forgotten between two.
+		const { rows } = await session.query(sql`
 			insert into flotilla_decisions (id, outcome, participants, decided_at_ms)
-			values (${transaction}, 'abort', '[]', ${nowMs}) on conflict (id) do nothing`);
+			values (${transaction}, 'abort', '[]', ${nowMs})
+			on conflict (id) do update set outcome = flotilla_decisions.outcome returning outcome`);
 		// No coordinator of that time can still decide.
 		await session.query(
 			setBased(sql`
 			delete from flotilla_decisions
 			where outcome = 'abort' and decided_at_ms < ${nowMs - formatLimits.idempotencyWindowMs}`),
 		);
-		return (await findOutcome(session, transaction)) as Outcome;
+		return rows[0]?.outcome as Outcome;
 	}, 'read-committed');
 }
 

@@ -20,8 +20,8 @@ export class AtomicRun implements AtomicCalls {
 	readonly branch: Branch;
 	#votes: Votes = {};
 	readonly #inFlight = new Set<Promise<void>>();
-	/** The first error after which the transaction must abort. */
-	#failure: unknown;
+	/** The first error after which the transaction must abort, and the address of its command. */
+	#failure: { readonly address: string; readonly error: unknown } | undefined;
 	#hasEnded = false;
 
 	constructor(branch: Branch) {
@@ -49,7 +49,7 @@ export class AtomicRun implements AtomicCalls {
 		const rejection = rejectionOf(this.#votes, operation, idempotencyKey);
 		const { service } = operation;
 		if (rejection !== undefined) {
-			this.#doom(service, 'unknown', rejection);
+			this.#doom(operation, 'unknown', rejection);
 			throw rejection;
 		}
 		this.#vote(service, 'asked');
@@ -58,7 +58,7 @@ export class AtomicRun implements AtomicCalls {
 			() => this.#vote(service, 'prepared'),
 			(error: unknown) => {
 				if (isDeclaredError(error)) this.#vote(service, 'rejected');
-				else this.#doom(service, hadNoEffect(error) ? 'failed' : 'unknown', error);
+				else this.#doom(operation, hadNoEffect(error) ? 'failed' : 'unknown', error);
 			},
 		);
 		this.#inFlight.add(voted);
@@ -71,10 +71,12 @@ export class AtomicRun implements AtomicCalls {
 		try {
 			const result = await runs.run(this, work);
 			await this.#allVoted();
-			if (verdictOf(this.#votes) === 'abort') throw this.#failure;
+			if (verdictOf(this.#votes) === 'abort') throw this.#failure?.error;
 			return result;
 		} catch (error) {
-			throw error === this.#failure ? abortedBy(error) : error;
+			const failure = this.#failure;
+			if (failure === undefined || failure.error !== error) throw error;
+			throw abortedBy(failure.address, error);
 		} finally {
 			this.#hasEnded = true;
 			await this.#allVoted();
@@ -89,8 +91,8 @@ export class AtomicRun implements AtomicCalls {
 		this.#votes = withVote(this.#votes, service, vote);
 	}
 
-	#doom(service: string, vote: 'failed' | 'unknown', error: unknown): void {
-		this.#failure ??= error;
+	#doom({ service, address }: Operation, vote: 'failed' | 'unknown', error: unknown): void {
+		this.#failure ??= { address, error };
 		this.#vote(service, vote);
 	}
 }
@@ -100,9 +102,9 @@ function hadNoEffect(error: unknown): boolean {
 }
 
 /** A command that may have prepared its changes is not repeated. The caller repeats the whole transaction instead. */
-function abortedBy(error: unknown): unknown {
+function abortedBy(address: string, error: unknown): unknown {
 	if (!isFlotillaError(error) || !isRetried(error.code) || error.effect === 'none') return error;
-	const message = `The transaction was aborted, because ${error.details.operation} ended with ${error.code}.`;
+	const message = `The transaction was aborted, because ${address} ended with ${error.code}.`;
 	return new FlotillaError('FLOTILLA_ATOMIC_ABORTED', message, { cause: error });
 }
 

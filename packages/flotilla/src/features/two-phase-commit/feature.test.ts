@@ -154,6 +154,18 @@ for (const [code, aborts] of [
 	});
 }
 
+test('the error of an aborted transaction names the command whose outcome is unknown', async (t) => {
+	await using market = await openMarket(({ atomic, call }) =>
+		atomic(() => call.dollars.change({ amount: 5 })),
+	);
+	const lost = new FlotillaError('FLOTILLA_COMMIT_UNKNOWN', 'Injected.');
+	t.mock.method(market.opened.get('dollars') as Database, 'prepare', () => Promise.reject(lost));
+	await assert.rejects(market.fleet.client(Exchange).change(), {
+		code: 'FLOTILLA_ATOMIC_ABORTED',
+		message: /because dollars@1\/change ended with FLOTILLA_COMMIT_UNKNOWN/,
+	});
+});
+
 test('a participant without a transaction gets an abort if it fails after its response was prepared', async () => {
 	await using market = await openMarket(
 		({ atomic, call }) => atomic(() => call.euros.check().then(() => ({ amount: 0 }))),

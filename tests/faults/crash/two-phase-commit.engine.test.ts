@@ -143,11 +143,14 @@ test('a recovery has an outcome while its commit is being forgotten', { skip }, 
 	);
 	const begun = Promise.withResolvers<void>();
 	const forgotten = begun.promise.then(() => forgetCommit(database, 'one'));
+	const isForgottenOrWaiting = sql`
+		select 1 where not exists (select 1 from flotilla_decisions)
+			or exists (select 1 from pg_locks where pg_backend_pid() = any (pg_blocking_pids(pid)))`;
 	const forgetting = (session: SqlSession) => ({
 		query: async (statement: Sql) => {
 			const result = await session.query(statement);
 			begun.resolve();
-			await session.query(sql`select 1 from pg_sleep(0.3)`);
+			while ((await session.query(isForgottenOrWaiting)).rows.length === 0);
 			return result;
 		},
 	});

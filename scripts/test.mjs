@@ -5,7 +5,8 @@
 //   npm test -- --watch command    the same, and again after every change
 //   npm test -- --watch            after every change, the quick tests in the directory of the changed file
 //   npm test -- --all command      also the long files
-//   npm run test:all -- --rest     exactly the files that `npm test` leaves out
+//   npm run test:all -- --rest     the files that `npm test` leaves out, except the heavy ones
+//   npm run test:all -- --heavy    those; testing/heavy.mjs lists them
 //
 //   --full      runs searches and repetitions at their full size; tests read it as FLOTILLA_FULL
 //   --list      prints the files instead of running them
@@ -22,12 +23,13 @@ import { findTests, select, tierOf } from './testing/plan.mjs';
 import { runTests } from './testing/run-tests.mjs';
 import { changesIn } from './testing/watch.mjs';
 
-const OWN_FLAG = /^--(?:all|rest|full|watch|list|record|jobs=[1-9]\d*)$/;
+const OWN_FLAG = /^--(?:all|rest|heavy|full|watch|list|record|jobs=[1-9]\d*)$/;
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const args = process.argv.slice(2);
 const words = args.filter((arg) => !arg.startsWith('--'));
-const selection = { all: args.includes('--all'), rest: args.includes('--rest'), words };
+const [all, rest, heavy] = ['--all', '--rest', '--heavy'].map((flag) => args.includes(flag));
+const selection = { all, rest, heavy, words };
 const jobs = args.map((arg) => /^--jobs=([1-9]\d*)$/.exec(arg)?.[1]).find(Boolean);
 const options = {
 	root,

@@ -17,8 +17,13 @@ jobs:
       image: node:26-bookworm
       options: --privileged
     timeout-minutes: 90
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [rest, heavy]
     env:
       FLOTILLA_ENGINES: required
+      PART: ${{ matrix.part }}
     steps:
       - uses: actions/checkout@v6
         with:
@@ -28,4 +33,4 @@ jobs:
         with:
           init-shell: none
           micromamba-binary-path: /usr/local/bin/micromamba
-      - run: npm run test:all -- --rest
+      - run: npm run test:all -- "--$PART"

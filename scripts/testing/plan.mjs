@@ -1,6 +1,7 @@
 // Decides which test files run, in which processes, and in which order.
 import { globSync } from 'node:fs';
 import { basename, dirname, sep } from 'node:path';
+import { HEAVY } from './heavy.mjs';
 
 /** Larger shards save process starts; smaller ones balance the cores and show more progress. */
 const FILES_PER_SHARD = 20;
@@ -47,19 +48,26 @@ export function tierOf(path) {
 
 /**
  * Selects the files for a command line, and returns the other matching files in `leftOut`. Words
- * select from every tier, but long files only with `all` or if nothing else matches.
+ * select from every tier, but long files only with `all` or if nothing else matches. `rest` and `heavy` divide the
+ * files that are not quick.
  *
  * @param {string[]} paths
- * @param {{ all?: boolean, rest?: boolean, words?: string[] }} selection
+ * @param {{ all?: boolean, rest?: boolean, heavy?: boolean, words?: string[] }} selection
  */
-export function select(paths, { all = false, rest = false, words = [] }) {
+export function select(paths, { all = false, rest = false, heavy = false, words = [] }) {
 	const hasWords = words.length > 0;
 	const matching = paths.filter((path) => !hasWords || words.some((word) => path.includes(word)));
+	if (rest || heavy) {
+		const slow = matching.filter((path) => tierOf(path) !== 'quick');
+		const isChosen = (path) => (HEAVY.includes(path) ? heavy : rest);
+		const leftOut = heavy ? [] : slow.filter((path) => !isChosen(path));
+		return { files: slow.filter(isChosen), leftOut };
+	}
 	const tiers = {
-		quick: !rest,
-		system: all || rest || hasWords,
-		engine: all || rest || hasWords,
-		long: all || rest || matching.every((path) => tierOf(path) === 'long'),
+		quick: true,
+		system: all || hasWords,
+		engine: all || hasWords,
+		long: all || matching.every((path) => tierOf(path) === 'long'),
 	};
 	return {
 		files: matching.filter((path) => tiers[tierOf(path)]),

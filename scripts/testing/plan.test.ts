@@ -3,6 +3,7 @@ import { globSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
+import { HEAVY } from './heavy.mjs';
 import { ALONE, findTests, planJobs, SMOKE, select } from './plan.mjs';
 import { ON_PROVIDED, postgresFor } from './postgres-split.mjs';
 
@@ -10,9 +11,11 @@ const root = fileURLToPath(new URL('../..', import.meta.url));
 const paths = findTests(root);
 const quick: string[] = select(paths, {}).files;
 
-test('`npm test` and `test:all -- --rest` together run every file exactly once', () => {
-	const rest = select(paths, { all: true, rest: true }).files;
-	const jobs = [...planJobs(quick), ...planJobs(rest)];
+test('`npm test`, `--rest` and `--heavy` together run every file exactly once', () => {
+	const rest = select(paths, { all: true, rest: true });
+	const heavy = select(paths, { all: true, heavy: true }).files;
+	assert.deepEqual([heavy, rest.leftOut], [HEAVY.toSorted(), heavy]);
+	const jobs = [quick, rest.files, heavy].flatMap((files) => planJobs(files));
 	assert.deepEqual(jobs.flatMap(({ files }) => files).sort(), paths);
 	assert.deepEqual(select(paths, { all: true }).files, paths);
 	for (const path of ['scripts/doctest.ts', ...SMOKE, ...ALONE])

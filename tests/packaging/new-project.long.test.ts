@@ -25,7 +25,7 @@ after(() => rmSync(dirname(directory), { recursive: true, force: true }));
 
 test(`a new project's tests and simulation pass`, async () => {
 	assert.match(await must('npm test', directory), /pass 3/);
-	// In CI, the tutorial runs all 20 seeds.
+	// The test of the tutorial runs all 20 seeds.
 	const seeds = process.env.FLOTILLA_FULL ? 20 : 2;
 	const simulated = await must(`npm run sim -- --seeds ${seeds} --jobs 1`, directory);
 	assert.match(simulated, new RegExp(`${seeds} runs[^]*Nothing found`));

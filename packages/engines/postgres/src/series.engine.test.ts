@@ -110,6 +110,32 @@ for (const [kind, reads] of [
 	});
 }
 
+test('a transaction that has lost a conflict does not wait through the backlog again', {
+	skip,
+}, async () => {
+	await using opened = new AsyncDisposableStack();
+	const { database, admin, rehearse } = await open(opened);
+	const work = async (t: SqlSession) => {
+		const seen = await read(t);
+		await count(t);
+		return Number(seen);
+	};
+	await rehearse(work);
+	await admin.unsafe('begin; update counter set value = 0');
+	const committed = Promise.withResolvers<unknown>();
+	let runs = 0;
+	const loser = database.transaction(async (t) => {
+		const seen = await read(t);
+		// Its snapshot lacks this commit, so its write conflicts.
+		if (++runs === 1) committed.resolve(admin.unsafe('commit').execute());
+		await count(t);
+		return Number(seen);
+	});
+	await Promise.all([committed.promise, times(300, () => database.transaction(work))]);
+	assert.equal(runs, 2);
+	assert.ok((await loser) < 150, `${await loser} later transactions came first`);
+});
+
 /** The steps of a function after it has taken its number, and the error that its caller then gets. */
 const steps = {
 	read: { run: read, error: undefined },

@@ -80,7 +80,9 @@ export class GroupQueue {
 		let isFirst = false;
 		let isAlone = preparedAs !== undefined || losses > groupLimits.lossesInGroups;
 		for (let reruns = 0; !isAlone; reruns++) {
-			const verdict = await this.#inGroup(member, { arrival, isFirst, isRerun: reruns > 0 });
+			// It has waited through the backlog already. Doing so after each conflict would use up its deadline.
+			const isRerun = reruns > 0 || losses > 0;
+			const verdict = await this.#inGroup(member, { arrival, isFirst, isRerun });
 			if (typeof verdict !== 'string') return verdict;
 			isFirst ||= verdict === 'first';
 			isAlone =

@@ -39,12 +39,11 @@ export const HEAVY = [
 	'tests/simulation/world/determinism.test.ts',
 	'tests/simulation/world/memory.long.test.ts',
 
-	// They repeat one check for many pages, documents, commands or topologies.
+	// They repeat one check for many pages, commands or topologies.
 	'examples/shop/app/src/shop.engine.test.ts',
 	'packages/cli/src/build/check-start.long.test.ts',
 	'tests/features/browser/api-page-accessibility.engine.test.ts',
 	'tests/features/browser/storefront-views.engine.test.ts',
-	'tests/features/import/public-apis.engine.test.ts',
 	'tests/topologies/matrix/matrix.engine.test.ts',
 
 	// They start whole fleets, and load or break them.

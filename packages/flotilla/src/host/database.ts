@@ -45,8 +45,14 @@ export interface Database {
 	 * A failed statement fails the transaction, as in PostgreSQL: later statements reject with the
 	 * same error, and so does `transaction`, even if `work` resolves. If `work` rejects with another
 	 * error, the caller gets that one. The transaction ends after its pending statements.
+	 *
+	 * @param limit For a serializable transaction on a server, which waits again after each conflict.
 	 */
-	transaction<T>(work: (session: SqlSession) => Promise<T>, isolation?: Isolation): Promise<T>;
+	transaction<T>(
+		work: (session: SqlSession) => Promise<T>,
+		isolation?: Isolation,
+		limit?: QueueLimit,
+	): Promise<T>;
 
 	/** Runs `work` on one consistent snapshot, under the same rules. The engine rejects writes. */
 	snapshot<T>(work: (session: SqlSession) => Promise<T>, isolation?: Isolation): Promise<T>;
@@ -60,7 +66,7 @@ export interface Database {
 	 * if its server must not prepare any.
 	 *
 	 * @param id Unique in this database: at most 120 printable ASCII characters, without quotes.
-	 * @param limit For an embedded engine, where prepared transactions wait for each other in one line.
+	 * @param limit Also for an embedded engine, where prepared transactions wait for each other in one line.
 	 */
 	prepare<T>(id: string, work: (session: SqlSession) => Promise<T>, limit?: QueueLimit): Promise<T>;
 

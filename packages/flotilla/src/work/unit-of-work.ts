@@ -118,8 +118,8 @@ export class UnitOfWork {
 		const { database, host, admission } = this.#parts;
 		const transact = async (enter?: EnterFence): Promise<Outcome<T>> => {
 			const entered = admission?.enterDatabase(context, 'transactions');
-			// Before the wait for a place, which counts towards the limit.
-			const limit = branch && admission?.queueLimitOf(context);
+			// For a branch, the wait for a place counts towards the limit.
+			const branchLimit = branch && admission?.queueLimitOf(context);
 			const endWait = entered instanceof Promise ? await entered : entered;
 			let parts: readonly TransactionRun[] = [];
 			const run = async (session: SqlSession): Promise<Outcome<T>> => {
@@ -139,11 +139,12 @@ export class UnitOfWork {
 				});
 			try {
 				if (branch === undefined) {
-					const outcome = await database.transaction(run, isolation);
+					const limit = database.kind === 'server' ? admission?.queueLimitOf(context) : undefined;
+					const outcome = await database.transaction(run, isolation, limit);
 					committed(false);
 					return outcome;
 				}
-				const outcome = await database.prepare(branch.transaction, run, limit);
+				const outcome = await database.prepare(branch.transaction, run, branchLimit);
 				this.hooks.prepared(branch, () => committed(true));
 				return outcome;
 			} catch (error) {
@@ -220,5 +221,7 @@ function unplacedSessionsOf({
 
 /** Whether a concurrent run with the same key may have caused the error. */
 function mayBeRecorded(error: unknown): boolean {
-	return !isDeclaredError(error) && !isFlotillaError(error, 'FLOTILLA_COMMIT_UNKNOWN');
+	if (isDeclaredError(error) || isFlotillaError(error, 'FLOTILLA_COMMIT_UNKNOWN')) return false;
+	// A rejection must not wait for one more read of an overloaded database.
+	return !isFlotillaError(error, 'FLOTILLA_OVERLOADED');
 }

@@ -51,11 +51,12 @@ function instrument(database: Database, recording: Recording, machine: string): 
 		);
 		return ending;
 	};
-	database.transaction = (work, isolation) => {
-		if (!recording.isOn) return transaction(work, isolation);
+	database.transaction = (work, isolation, limit) => {
+		if (!recording.isOn) return transaction(work, isolation, limit);
 		return afterPause(recording, 'write', () => {
 			const recorded = begin(false);
-			return commitAfter(transaction(observed(work, recorded, recording), isolation), recorded);
+			const ending = transaction(observed(work, recorded, recording), isolation, limit);
+			return commitAfter(ending, recorded);
 		});
 	};
 	database.snapshot = (work, isolation) => {

@@ -9,6 +9,7 @@ import type {
 	ExclusiveOptions,
 	Isolation,
 	PreparedTransaction,
+	QueueLimit,
 	ReadReplica,
 	ScriptSession,
 	SharingObstacle,
@@ -31,7 +32,7 @@ import {
 } from './connection-pool.ts';
 import { Contention, delayMs } from './contention.ts';
 import { GroupPolicy } from './group/group-policy.ts';
-import { GroupQueue, type GroupQueueParts } from './group/group-queue.ts';
+import { GroupQueue, type GroupQueueParts, type TransactionRequest } from './group/group-queue.ts';
 import { WriteHistory } from './group/write-history.ts';
 import { Notifications } from './notifications.ts';
 import { PolledMessages } from './polled-messages.ts';
@@ -48,6 +49,7 @@ import { PostgresSharing } from './sharing/postgres-sharing.ts';
 import type { Sharing } from './sharing/sharing.ts';
 import { SqliteSharing } from './sharing/sqlite-sharing.ts';
 import { SnapshotQueue, type SnapshotQueueParts } from './snapshot-queue.ts';
+import { WaitingLine } from './waiting-line.ts';
 
 /** The reads of leases and health checks are so short that they can share their one connection from the start. */
 const reservedSnapshots = 8;
@@ -110,6 +112,8 @@ export class ServerDatabase implements Database {
 	readonly #reservedLane: Connections | undefined;
 	readonly #notifications: Notifications;
 	readonly #writes: Readonly<Record<Isolation, GroupQueue>>;
+	/** Of the serializable transactions. */
+	readonly #line: WaitingLine;
 	readonly #snapshots: SnapshotQueue;
 	readonly #sharing: Sharing;
 	readonly #replica: ServerReplica | undefined;
@@ -142,6 +146,7 @@ export class ServerDatabase implements Database {
 		this.#options = options;
 		this.#notifications = notifications;
 		this.continuity = continuity;
+		this.#line = new WaitingLine(clock);
 		this.#conflictRetry = conflictRetryOf(options);
 		const { queuedMax = defaultLimits.queuedTransactions } = options;
 		const hasReserve = connectionsMax >= 3;
@@ -250,12 +255,21 @@ export class ServerDatabase implements Database {
 		return this.#replica;
 	}
 
-	transaction<T>(work: (session: SqlSession) => Promise<T>, isolation?: Isolation): Promise<T> {
-		return this.#write(this.#writes[isolation ?? 'serializable'], work);
+	transaction<T>(
+		work: (session: SqlSession) => Promise<T>,
+		isolation?: Isolation,
+		limit?: QueueLimit,
+	): Promise<T> {
+		if (isolation === 'read-committed') return this.#write(this.#writes[isolation], work);
+		return this.#writeInLine(work, limit);
 	}
 
-	prepare<T>(id: string, work: (session: SqlSession) => Promise<T>): Promise<T> {
-		return this.#write(this.#writes.serializable, work, id);
+	prepare<T>(
+		id: string,
+		work: (session: SqlSession) => Promise<T>,
+		limit?: QueueLimit,
+	): Promise<T> {
+		return this.#writeInLine(work, limit, id);
 	}
 
 	decide(id: string, outcome: 'commit' | 'abort'): Promise<void> {
@@ -269,20 +283,29 @@ export class ServerDatabase implements Database {
 		return this.#track(() => this.#lanes.awaited.use((connection) => connection.prepared()));
 	}
 
+	#writeInLine<T>(
+		given: (session: SqlSession) => Promise<T>,
+		limit: QueueLimit | undefined,
+		preparedAs?: string,
+	): Promise<T> {
+		return this.#line.run(given, limit, (work, waitsAgain) =>
+			this.#write(this.#writes.serializable, work, { preparedAs, waitsAgain }),
+		);
+	}
+
 	#write<T>(
 		queue: GroupQueue,
 		given: (session: SqlSession) => Promise<T>,
-		preparedAs?: string,
+		{ preparedAs, waitsAgain }: Pick<TransactionRequest, 'preparedAs' | 'waitsAgain'> = {},
 	): Promise<T> {
 		const { random, rerunShare, onState } = this.#options;
 		const work = bindAsyncContext(given);
-		return this.#track(() =>
-			retryOnConflict(this.#conflictRetry, (losses) => {
-				onState?.(losses === 0 ? 'transaction.started' : 'transaction.conflict');
-				const isTrial = losses === 0 && rerunShare > 0 && random.next() < rerunShare;
-				return queue.run({ work, losses, isTrial, preparedAs }) as Promise<RunOutcome<T>>;
-			}),
-		);
+		const attempt = (losses: number): Promise<RunOutcome<T>> => {
+			onState?.(losses === 0 ? 'transaction.started' : 'transaction.conflict');
+			const isTrial = losses === 0 && rerunShare > 0 && random.next() < rerunShare;
+			return queue.run({ work, losses, isTrial, preparedAs, waitsAgain }) as Promise<RunOutcome<T>>;
+		};
+		return this.#track(() => retryOnConflict(this.#conflictRetry, attempt, waitsAgain));
 	}
 
 	snapshot<T>(work: (session: SqlSession) => Promise<T>, isolation?: Isolation): Promise<T> {

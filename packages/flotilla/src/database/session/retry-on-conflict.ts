@@ -20,12 +20,14 @@ const conflictsMax = 10;
  * Runs a transaction again after each lost conflict.
  *
  * @param attempt Runs it once. @param attempt.losses The number of lost conflicts so far.
+ * @param onRetry Called before the wait for each further attempt.
  * @throws The error of the transaction, or `FLOTILLA_DATABASE_CONTENTION` after eleven conflicts:
  * it had no effect.
  */
 export async function retryOnConflict<T>(
 	{ database, backoff, isTransient }: ConflictRetryOptions,
 	attempt: (losses: number) => Promise<RunOutcome<T>>,
+	onRetry?: () => void,
 ): Promise<T> {
 	for (let losses = 0; ;) {
 		const outcome = await attempt(losses);
@@ -40,6 +42,7 @@ export async function retryOnConflict<T>(
 			const message = `A transaction of database ${database} lost against others ${losses} times.`;
 			throw new FlotillaError('FLOTILLA_DATABASE_CONTENTION', message, { cause: rejection });
 		}
+		onRetry?.();
 		await backoff(losses);
 	}
 }

@@ -23,7 +23,10 @@ export interface GroupQueueParts extends AloneParts {
 }
 
 /** One attempt at a transaction. */
-export type TransactionRequest = Pick<Member, 'work' | 'isTrial'> & Attempt;
+export interface TransactionRequest extends Pick<Member, 'work' | 'isTrial'>, Attempt {
+	/** Called when a group has undone a run of its function, which then waits for the next. */
+	readonly waitsAgain?: (() => void) | undefined;
+}
 
 interface Waiting extends Member {
 	/** Its number in the order of arrival. */
@@ -84,6 +87,7 @@ export class GroupQueue {
 			const isRerun = reruns > 0 || losses > 0;
 			const verdict = await this.#inGroup(member, { arrival, isFirst, isRerun });
 			if (typeof verdict !== 'string') return verdict;
+			request.waitsAgain?.();
 			isFirst ||= verdict === 'first';
 			isAlone =
 				verdict === 'alone' ||

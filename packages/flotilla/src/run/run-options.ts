@@ -48,8 +48,8 @@ export interface RunOptions {
 	readonly lanes?: Readonly<Record<string, LaneOptions>>;
 	/**
 	 * Identifies the code of the app, such as by a commit or a hash. Code that has run the sagas of a service before may start
-	 * again even if it cannot continue some of them. `serve()` and the command line pass a hash of the project's source files.
-	 * Default: every start counts as an update.
+	 * again even if it cannot continue some of them, and the snapshots of aggregates count only for the code that has made them.
+	 * `serve()` and the command line pass a hash of the project's source files. Default: every start counts as an update.
 	 */
 	readonly codeVersion?: () => string | undefined | Promise<string | undefined>;
 	/**

@@ -111,7 +111,7 @@ async function runServices({ app, settings }: Launch, given: RunOptions): Promis
 				operations === false || operations === undefined ? operations : addressOf(operations),
 		}),
 		limits: runLimitsOf(settings),
-		// Only a service with unfinished sagas asks for it.
+		// Only a service with unfinished sagas or with aggregates asks for it.
 		codeVersion: () => {
 			codeVersion ??= import('./code-version.ts').then(({ codeVersionOf }) =>
 				codeVersionOf(settings.projectDir),

@@ -224,6 +224,60 @@ test('a snapshot saves the replay of its events, until it is deleted or the code
 	}
 });
 
+for (const [change, versions, revision, folded] of [
+	['another release', ['first', 'second'], undefined, 107],
+	['code of an unknown version', [undefined, undefined], undefined, 107],
+	['the same release', ['first', 'first'], undefined, 7],
+	['another release with the same `revision`', ['first', 'second'], 0, 7],
+] as const) {
+	test(`${change} replays ${folded} of 107 events, with what \`evolve\` calls now`, async () => {
+		await using opened = new AsyncDisposableStack();
+		let worth = (by: number) => by;
+		const Helped = aggregate('account', {
+			...base,
+			...(revision !== undefined && { revision }),
+			events: { moved },
+			evolve: { moved: ({ balance }, { by }) => ({ balance: balance + worth(by) }) },
+		});
+		const { tx, read, code, restart } = await openBank(opened, Helped);
+		code.version = versions[0];
+		await restart(Helped);
+		for (const count of [100, 7]) await tx((t) => Helped.change(t, 'a', move(1, count)));
+		code.version = versions[1];
+		worth = (by) => 2 * by;
+		await restart(Helped);
+		assert.deepEqual(await read((t) => Helped.at(t, 'a')), at(107 + folded, 107));
+	});
+}
+
+test('beside the snapshots of another release, a replay continues from memory, unless that was rolled back', async () => {
+	await using opened = new AsyncDisposableStack();
+	const { tx, read, rows } = await openBank(opened, Account);
+	const foldsOfRead = async (state: ReturnType<typeof at>): Promise<number> => {
+		rows(`update flotilla_snapshots set code_hash = 'another'`);
+		folds = 0;
+		assert.deepEqual(await read((t) => Account.at(t, 'a')), state);
+		return folds;
+	};
+	const head = () => rows('select version, hash from flotilla_streams')[0] ?? [];
+	const setHead = ([version, hash]: unknown[]) =>
+		rows(`update flotilla_streams set version = ${version}, hash = '${hash}'`);
+	await tx((t) => Account.change(t, 'a', move(1, 100)));
+	const earlier = head();
+	await tx((t) => Account.change(t, 'a', move(1, 3)));
+	const later = head();
+	// The process has the state of 100 events in memory, as if another one had appended the rest.
+	setHead(earlier);
+	await foldsOfRead(at(100, 100));
+	setHead(later);
+	assert.equal(await foldsOfRead(at(103, 103)), 3);
+	await assert.rejects(
+		tx((t) => Account.change(t, 'a', move(5)).then(() => Promise.reject(new Error('undone')))),
+		/undone/,
+	);
+	assert.equal(await foldsOfRead(at(103, 103)), 103);
+});
+
 test('a service does not start without an event that a stream has, unless it is retired', async () => {
 	await using opened = new AsyncDisposableStack();
 	const { tx, read, restart } = await openBank(opened, Account);

@@ -53,7 +53,7 @@ export function aggregate<S extends Schema, E extends AggregateEvents>(
 }
 
 function compile(name: string, definition: AggregateDefinition<Schema, AggregateEvents>): Model {
-	const { evolve, retired = [], revision = 0, allTenants = false } = definition;
+	const { evolve, retired = [], revision, allTenants = false } = definition;
 	if (typeof allTenants !== 'boolean')
 		throwInvalidAggregate(name, '`allTenants` must be true or false');
 	if (!isMemberName(name)) throwInvalidAggregate(name, `its name must be ${memberNameRule}`);

@@ -40,8 +40,8 @@ export interface AggregateDefinition<S extends Schema, E extends AggregateEvents
 	/** The names of events that old histories still have, and that no longer change the state. */
 	readonly retired?: readonly string[];
 	/**
-	 * Snapshots are keyed by a hash of this definition, with the source text of its functions. Change this number when
-	 * a function or constant changes that they only refer to.
+	 * Keeps snapshots across releases, until this number or the source text of this definition changes. You must then raise it
+	 * when a function or constant changes that `evolve` refers to. Default: each release makes its own snapshots.
 	 */
 	readonly revision?: number;
 	/** Whether all tenants share its ids. Its events in the contract must say the same. Default: each tenant has its own. */

@@ -29,6 +29,7 @@ export const eventSourcing: Feature = feature({
 class EventSourcing implements FeatureInstance {
 	readonly #parts: FeatureParts;
 	readonly #stores: EventStore[] = [];
+	#codeVersion: string | undefined;
 
 	constructor(parts: FeatureParts) {
 		this.#parts = parts;
@@ -52,7 +53,7 @@ class EventSourcing implements FeatureInstance {
 				throwInvalidAggregate(made.name, `the service '${contract.name}' has two of this name`);
 			}
 			const model = withContract(modelOf(made), contract);
-			const codeHash = codeHashOf(host.crypto, model);
+			const codeHash = (): string => codeHashOf(host.crypto, model, this.#release);
 			repositories.set(
 				made,
 				new Repository({
@@ -78,14 +79,24 @@ class EventSourcing implements FeatureInstance {
 		});
 	}
 
-	/** Fails at startup if streams contain an undeclared event. Only warns if other, possibly newer, instances run. */
+	/** A process that does not know the version of its code trusts only its own snapshots. */
+	readonly #release = (): string => {
+		const { random } = this.#parts.host;
+		this.#codeVersion ??= `process ${random.uint32()} ${random.uint32()}`;
+		return this.#codeVersion;
+	};
+
 	async admin(): Promise<Administration> {
 		const { administerAggregates } = await import('./administration.ts');
 		return administerAggregates(this.#stores, this.#parts.host);
 	}
 
+	/** Fails if streams contain an undeclared event. Only warns if other, possibly newer, instances run. */
 	async start(): Promise<void> {
-		const { telemetry } = this.#parts;
+		const { telemetry, codeVersion } = this.#parts;
+		const all = this.#stores.flatMap(({ repositories }) => repositories);
+		if (all.some(({ model }) => model.revision === undefined))
+			this.#codeVersion = await codeVersion?.();
 		for (const { unit, repositories, sealer } of this.#stores) {
 			const { database } = unit;
 			const names = repositories.map(({ model }) => model.name);

@@ -16,7 +16,7 @@ export interface Model {
 	readonly events: ReadonlyMap<string, LoggedType>;
 	readonly evolve: Readonly<Record<string, (state: unknown, data: unknown) => unknown>>;
 	readonly retired: readonly string[];
-	readonly revision: number;
+	readonly revision: number | undefined;
 	readonly allTenants: boolean;
 }
 

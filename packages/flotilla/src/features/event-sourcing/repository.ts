@@ -24,9 +24,23 @@ import { decidedEvents, type Model } from './fold.ts';
 import { eventHash } from './hash-chain.ts';
 import { aggregateLimits } from './limits.ts';
 import { Replay, type Until } from './replay.ts';
-import { readSnapshot, type Snapshot, type SnapshotCache, writeSnapshot } from './snapshots.ts';
+import {
+	type CachedSnapshot,
+	readSnapshot,
+	type Snapshot,
+	type SnapshotCache,
+	writeSnapshot,
+} from './snapshots.ts';
 import { stateChanges } from './state-changes.ts';
-import { dropEmptyHead, type Head, lockHead, lockNewHead, moveHead, readHead } from './streams.ts';
+import {
+	dropEmptyHead,
+	type Head,
+	lockHead,
+	lockNewHead,
+	moveHead,
+	readHead,
+	readStream,
+} from './streams.ts';
 
 type OfTenant = Pick<TenantOptions, 'tenant'>;
 
@@ -35,7 +49,7 @@ const skipsAfterWrongGuess = 32;
 export interface RepositoryParts {
 	/** Its events are those of the contract where that has them. */
 	readonly model: Model;
-	readonly codeHash: string;
+	readonly codeHash: () => string;
 	readonly cache: SnapshotCache;
 	readonly ids: TenantIds;
 	readonly service: string;
@@ -155,7 +169,7 @@ export class Repository implements Omit<Aggregate<unknown, AggregateEvents>, key
 			new Replay(model, access, stream),
 		];
 		try {
-			const saved = await readSnapshot(access.session, { stream, codeHash });
+			const saved = await readSnapshot(access.session, { stream, codeHash: codeHash() });
 			if (saved === undefined) return false;
 			if (saved.version > head.version) return true;
 			if (!(await restored.restore(saved, untilOf(head)))) return false;
@@ -199,7 +213,7 @@ export class Repository implements Omit<Aggregate<unknown, AggregateEvents>, key
 		return 'inTurn' in log ? log.inTurn(read) : read();
 	}
 
-	/** Takes the state from memory, or else replays the events after the snapshot, or else all. */
+	/** Takes the state from memory, or else replays the events after the snapshot, after an earlier state in memory, or all. */
 	async #load(access: LogAccess, head: Head, until = untilOf(head)): Promise<Replay> {
 		const { model, cache, codeHash } = this.#parts;
 		const { stream } = head;
@@ -210,9 +224,12 @@ export class Repository implements Omit<Aggregate<unknown, AggregateEvents>, key
 			return replay;
 		}
 		if (until.version >= this.#parts.limits.eventsPerSnapshot) {
-			const saved = await readSnapshot(access.session, { stream, codeHash });
+			const saved = await readSnapshot(access.session, { stream, codeHash: codeHash() });
 			if (saved !== undefined && (await replay.restore(saved, until)))
 				replay.savedVersion = saved.version;
+			// Instances of different releases replace each other's snapshots.
+			else if (cached !== undefined && (await isStored(access.session, stream, cached)))
+				await replay.restore(cached, until);
 		}
 		await replay.advance(until);
 		return replay;
@@ -227,7 +244,7 @@ export class Repository implements Omit<Aggregate<unknown, AggregateEvents>, key
 			log !== undefined &&
 			version - replay.savedVersion >= this.#parts.limits.eventsPerSnapshot &&
 			this.#reserveRoom(log, snapshot);
-		if (isDue) writeSnapshot(log.access.session, { stream, codeHash }, snapshot);
+		if (isDue) writeSnapshot(log.access.session, { stream, codeHash: codeHash() }, snapshot);
 		cache.set(
 			stream,
 			Object.assign(snapshot, { hash, savedVersion: isDue ? version : replay.savedVersion }),
@@ -261,6 +278,16 @@ export class Repository implements Omit<Aggregate<unknown, AggregateEvents>, key
 			`An id of the aggregate '${name}' must be a string of 1 to ${formatLimits.orderingKeyLength} characters.`,
 		);
 	}
+}
+
+/** Whether the events behind a state in memory have been committed. */
+async function isStored(
+	session: SqlSession,
+	stream: string,
+	{ version, hash }: CachedSnapshot,
+): Promise<boolean> {
+	const [last] = await readStream(session, stream, { after: version - 1, until: version });
+	return last?.hash === hash;
 }
 
 /** Makes the rows that follow the head of a stream. */

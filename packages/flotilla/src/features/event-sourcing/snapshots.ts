@@ -22,8 +22,12 @@ export interface SnapshotKey {
 	readonly codeHash: string;
 }
 
-/** A hash of everything in a definition that decides about the state. */
-export function codeHashOf(crypto: Cryptography, model: Model): string {
+/**
+ * A hash of everything that decides about the state.
+ *
+ * @param release Identifies the code that the functions of the definition refer to, unless its `revision` does.
+ */
+export function codeHashOf(crypto: Cryptography, model: Model, release: () => string): string {
 	const events = [...model.events.values()].map(({ name, data, upcasters, unversioned }) => [
 		name,
 		data.json,
@@ -31,9 +35,8 @@ export function codeHashOf(crypto: Cryptography, model: Model): string {
 		unversioned,
 		String(model.evolve[name]),
 	]);
-	return hex(
-		crypto.digest(JSON.stringify([model.revision, model.state.json, model.initial, events])),
-	);
+	const parts = [model.revision ?? release(), model.state.json, model.initial, events];
+	return hex(crypto.digest(JSON.stringify(parts)));
 }
 
 export async function readSnapshot(

@@ -30,6 +30,8 @@ type BankTransaction = Writer & { readonly emit: { forgotten(data: { owner: stri
 /** A running service that executes the functions of a test, one at a time, on behalf of `ada`. */
 export interface RunningBank {
 	readonly clock: ManualClock;
+	/** The option `codeVersion` of later starts. */
+	readonly code: { version: string | undefined };
 	tx<T>(work: (t: BankTransaction) => Promise<T> | T): Promise<T>;
 	read<T>(work: (t: Reader) => Promise<T>): Promise<T>;
 	/** Runs a statement on the file, as another process would. Returns the values of each row. */
@@ -46,13 +48,14 @@ export async function openBank(
 	opened.defer(() => rm(dataDir, { recursive: true, force: true }));
 	const clock = new ManualClock();
 	const host = { ...nodeHost(), clock, logs: { write: () => {}, flush: async () => {} } };
+	const code: RunningBank['code'] = { version: 'first' };
 	let next: (t: unknown) => Promise<void>;
 	const start = (listed: AnyAggregate[]) => {
 		const bank = service(Bank, { migrations: [], aggregates: listed }, ({ tx, read }) => ({
 			commands: { write: () => tx(next) },
 			queries: { read: () => read(next) },
 		}));
-		return run(app('bank', [bank]), { dataDir, host });
+		return run(app('bank', [bank]), { dataDir, host, codeVersion: () => code.version });
 	};
 	let fleet = await start(aggregates);
 	opened.defer(() => fleet.close());
@@ -72,6 +75,7 @@ export async function openBank(
 	};
 	return {
 		clock,
+		code,
 		tx: (work) => execute('write', work),
 		read: (work) => execute('read', work),
 		rows: (statement) => {

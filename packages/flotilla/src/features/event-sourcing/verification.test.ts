@@ -116,7 +116,7 @@ test('a forged head or snapshot, which changes a state without touching an event
 	const bank = await sealedBank(opened);
 	const head = 'tally/a does not end with the event that was its version 150.';
 	const snapshot =
-		'The snapshot of tally/a differs from its events. Raise `revision` to discard it.';
+		'The snapshot of tally/a differs from its events. Set or raise `revision` to discard it.';
 	for (const [table, change, finding] of [
 		['streams', 'version = 151', head.replace('150', '151')],
 		['streams', 'at_ms = 1', head],

@@ -120,7 +120,7 @@ async function verifyStreams(
 		const repository = repositories.find(({ model }) => stream.startsWith(`${model.name}/`));
 		if (await repository?.hasWrongSnapshot(access, head)) {
 			findings.push(
-				`The snapshot of ${stream} differs from its events. Raise \`revision\` to discard it.`,
+				`The snapshot of ${stream} differs from its events. Set or raise \`revision\` to discard it.`,
 			);
 		}
 	}

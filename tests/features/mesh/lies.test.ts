@@ -154,6 +154,7 @@ test('no handler opens a service to the certificate of another', async () => {
 		),
 		'transaction-outcome': { transaction, participant: 'products', outcome: 'abort' },
 		'transaction-question': { transaction },
+		'transaction-probe': { transaction },
 		'living-sagas': { service: 'products', sagas: [] },
 		'shared-difference': { service: 'products' },
 		'shared-digests': { service: 'products' },

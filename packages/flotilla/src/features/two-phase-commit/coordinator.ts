@@ -97,6 +97,11 @@ export class Coordinator {
 		}
 	}
 
+	/** Whether this process works on a transaction. */
+	isRunning(transaction: string): boolean {
+		return this.#inFlight.has(transaction);
+	}
+
 	/** Responds to a participant that asks for the outcome. */
 	async outcomeOf(transaction: string): Promise<Outcome | 'undecided'> {
 		const { database, host } = this.#parts;

@@ -13,7 +13,7 @@ import { logLateFailure } from '../../work/late-failure.ts';
 import { Coordinator, outcomeHandler } from './coordinator.ts';
 import { decisionsMigration } from './decisions.ts';
 import { coordinatorOf, decodeOutcome, decodeQuestion } from './messages.ts';
-import { Participant, questionHandler } from './participant.ts';
+import { Participant, probeHandler, questionHandler } from './participant.ts';
 
 /** The feature of transactions over several services: `atomic`. */
 export const twoPhaseCommit: Feature = feature({
@@ -30,11 +30,10 @@ class TwoPhaseCommit implements FeatureInstance {
 			await memberOf(this.#participants, participant).end(transaction, outcome);
 			return '';
 		}),
-		[questionHandler]: checkingPeer(async (body: Uint8Array, peer: Peer): Promise<string> => {
-			const { transaction } = decodeQuestion(body);
-			checkNeeded(peer, this.#parts.app, coordinatorOf(transaction));
-			return memberOf(this.#coordinators, coordinatorOf(transaction)).outcomeOf(transaction);
-		}),
+		[questionHandler]: this.#responding((one, transaction) => one.outcomeOf(transaction)),
+		[probeHandler]: this.#responding((one, transaction) =>
+			one.isRunning(transaction) ? 'running' : 'unknown',
+		),
 	};
 	readonly #parts: FeatureParts;
 	/** By name of the service. */
@@ -52,6 +51,17 @@ class TwoPhaseCommit implements FeatureInstance {
 			);
 			this.#participants.set(service, new Participant({ service, unit, host, telemetry, peers }));
 		}
+	}
+
+	/** The handler of a participant's request about a transaction. */
+	#responding(
+		respond: (coordinator: Coordinator, transaction: string) => Promise<string> | string,
+	): PeerHandler {
+		return checkingPeer(async (body: Uint8Array, peer: Peer): Promise<string> => {
+			const { transaction } = decodeQuestion(body);
+			checkNeeded(peer, this.#parts.app, coordinatorOf(transaction));
+			return respond(memberOf(this.#coordinators, coordinatorOf(transaction)), transaction);
+		});
 	}
 
 	environmentOf({ contract: { name } }: Service, commands: CommandRunner | undefined): object {

@@ -1,4 +1,5 @@
 import type { Branch } from '../../call/atomic-calls.ts';
+import { within } from '../../call/sleep.ts';
 import { BackgroundTask } from '../../host/background-task.ts';
 import type { PreparedTransaction } from '../../host/database.ts';
 import type { Host } from '../../host/host.ts';
@@ -22,6 +23,9 @@ export interface ParticipantParts {
 
 /** The name of the handler that returns an outcome to a participant that asks. */
 export const questionHandler = 'transaction-question';
+
+/** The name of the handler that says whether its instance works on a transaction. Unlike a question, it aborts nothing. */
+export const probeHandler = 'transaction-probe';
 
 /** Ends the prepared transactions of one service: when their coordinator sends the outcome, or by asking for it. */
 export class Participant {
@@ -146,10 +150,11 @@ export class Participant {
 	async #resolve(transaction: string, instance: string | undefined): Promise<void> {
 		let isGone = true;
 		try {
-			const outcome = await this.ask(transaction, instance);
+			const isOwn = this.#committed.has(transaction);
+			const isRunning = !isOwn && (await this.#isRunning(transaction));
+			const outcome = isRunning ? 'undecided' : await this.ask(transaction, instance);
 			isGone = false;
 			if (outcome !== 'undecided') {
-				const isOwn = this.#committed.has(transaction);
 				await this.end(transaction, outcome);
 				this.#parts.host.onState?.(isOwn ? 'atomic.asked' : 'atomic.inherited');
 			}
@@ -157,5 +162,21 @@ export class Participant {
 			// The next question comes soon, for as long as it takes.
 		}
 		this.#doubts.unresolved(transaction, this.#nowMs, isGone);
+	}
+
+	/**
+	 * Whether some instance says in time that it coordinates a transaction. Only the process that has prepared it knows which
+	 * one does, and a question to any other would abort it.
+	 */
+	async #isRunning(transaction: string): Promise<boolean> {
+		const { peers, host } = this.#parts;
+		const question = JSON.stringify({ transaction } satisfies OutcomeQuestion);
+		let isRunning = false;
+		const probes = peers.requestAll(coordinatorOf(transaction), probeHandler, question);
+		const replies = probes.map(async (probe) => {
+			if (new TextDecoder().decode(await probe) === 'running') isRunning = true;
+		});
+		await within(host.clock, commitLimits.probeWaitMs, Promise.allSettled(replies));
+		return isRunning;
 	}
 }

@@ -203,12 +203,21 @@ export class Peers {
 	async request(to: PeerAddress, name: string, body: Body | Encodable): Promise<Uint8Array> {
 		checkHandlerName(name);
 		if (this.#isHere(to)) return new Promise((...settle) => this.#askHere(name, body, ...settle));
-		const {
-			host: { clock },
-			limits,
-		} = this.#parts;
-		const request = { name, body, of: to.service, clock, timeoutMs: limits.peerTimeoutMs };
-		return ask(await this.#connectionTo(to), request);
+		return ask(await this.#connectionTo(to), this.#requestOf(to.service, name, body));
+	}
+
+	/** Like `request`, to every known instance of a service, this one too. An instance may get it twice. */
+	requestAll(service: string, name: string, body: Body): readonly Promise<Uint8Array>[] {
+		checkHandlerName(name);
+		const others = (this.instances?.all(service, true) ?? [])
+			.filter((opening) => opening !== undefined)
+			.map(async (opening) => ask(await opening, this.#requestOf(service, name, body)));
+		return this.serves(service) ? [this.request({ service }, name, body), ...others] : others;
+	}
+
+	#requestOf(of: string, name: string, body: Body | Encodable): Parameters<typeof ask>[1] {
+		const { host, limits } = this.#parts;
+		return { name, body, of, clock: host.clock, timeoutMs: limits.peerTimeoutMs };
 	}
 
 	/**

@@ -112,7 +112,7 @@ export class ServerDatabase implements Database {
 	readonly #reservedLane: Connections | undefined;
 	readonly #notifications: Notifications;
 	readonly #writes: Readonly<Record<Isolation, GroupQueue>>;
-	/** Of the serializable transactions. */
+	/** Holds the serializable transactions. */
 	readonly #line: WaitingLine;
 	readonly #snapshots: SnapshotQueue;
 	readonly #sharing: Sharing;

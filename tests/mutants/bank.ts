@@ -152,8 +152,8 @@ export const bank: readonly Mutant[] = [
 		this.#body.join(part);`,
 			],
 			[
-				'					const outcome = await database.transaction(run, isolation);\n',
-				`					const outcome = await database.transaction(run, isolation);
+				'					const outcome = await database.transaction(run, isolation, limit);\n',
+				`					const outcome = await database.transaction(run, isolation, limit);
 					for (const part of parts) {
 						const late = part as typeof part & { writeLate: typeof part.write };
 						await database.transaction(async (session) => late.writeLate?.(session));

@@ -24,8 +24,11 @@ const cases = [
 /** `stat` is missing from the types of Node. */
 type CountingStatement = StatementSync & { stat(counter: 'vmStep'): number };
 
-/** The fewest steps that each statement took. A larger batch or a backlog does not raise them. */
-type Steps = Map<StatementSync, number>;
+/**
+ * The fewest steps that each statement took. A larger batch or a backlog does not raise them. Runs without a row count apart,
+ * because they can skip the subqueries of a condition.
+ */
+type Steps = Map<StatementSync, { withRows?: number; without?: number }>;
 
 for (const [name, shop, topology] of cases) {
 	test(`no statement gets slower with earlier orders: ${name}`, async (t) => {
@@ -59,9 +62,16 @@ function placeOrders(world: World, count: number, everyMs: number): Promise<unkn
 }
 
 function slowerStatements(early: Steps, late: Steps): readonly string[] {
-	return [...late]
-		.filter(([statement, steps]) => steps >= (early.get(statement) ?? Infinity) + 2 * ORDERS)
-		.map(([statement, steps]) => `${early.get(statement)} → ${steps}: ${statement.sourceSQL}`);
+	return [...late].flatMap(([statement, after]) => {
+		const before = early.get(statement) ?? {};
+		const pairs = [
+			[before.withRows ?? before.without, after.withRows],
+			[before.without ?? before.withRows, after.without],
+		];
+		return pairs
+			.filter(([from = Infinity, to = 0]) => to >= from + 2 * ORDERS)
+			.map(([from, to]) => `${from} → ${to}: ${statement.sourceSQL}`);
+	});
 }
 
 /** Returns a function that counts the steps of all statements while its argument runs. */
@@ -72,7 +82,10 @@ function stepCounter(t: TestContext): (work: () => Promise<unknown>) => Promise<
 		function counted(this: CountingStatement, ...values: []): unknown {
 			const before = this.stat('vmStep');
 			const result = original.apply(this, values);
-			fewest.set(this, Math.min(this.stat('vmStep') - before, fewest.get(this) ?? Infinity));
+			const kind = Array.isArray(result) && result.length > 0 ? 'withRows' : 'without';
+			const known = fewest.get(this);
+			const steps = Math.min(this.stat('vmStep') - before, known?.[kind] ?? Infinity);
+			fewest.set(this, { ...known, [kind]: steps });
 			return result;
 		}
 		// A mock would record a stack trace for each call.

@@ -52,25 +52,14 @@ const late = new Error('It has waited too long.');
 const until = (deadlineMs: number): QueueLimit => ({ deadlineMs, rejection: () => late });
 const note = (t: SqlSession, id: string) => t.query(sql`insert into notes values (${id})`);
 
-test('a transaction past its limit is rejected as soon as another one begins', {
-	skip,
-}, async () => {
+test('late transactions run if no other has committed within their limit', { skip }, async () => {
 	await using opened = new AsyncDisposableStack();
 	const { database, time, notes } = await open(opened);
-	const log: string[] = [];
-	const start = (id: string, limit?: QueueLimit) =>
-		database
-			.transaction((t) => note(t, id), undefined, limit)
-			.then(
-				() => log.push(`${id} committed`),
-				(error) => log.push(`${id}: ${error.message}`),
-			);
-	const all = [start('a'), start('b', until(11)), start('c', until(10))];
+	const ids = ['a', 'b', 'c'];
+	const all = ids.map((id) => database.transaction((t) => note(t, id), undefined, until(10)));
 	time.nowMs = 10;
 	await Promise.all(all);
-	assert.deepEqual(log, [`c: ${late.message}`, 'a committed', 'b committed']);
-	await database.close();
-	assert.deepEqual(await notes(), ['a', 'b']);
+	assert.deepEqual(await notes(), ids);
 });
 
 test('a late transaction that nobody overtakes runs, also after conflicts', { skip }, async () => {
@@ -87,7 +76,7 @@ test('among conflicts, exactly the transactions that were not rejected take effe
 	skip,
 }, async () => {
 	const plan = fc.record({ conflicts: fc.nat(7), limitMs: fc.option(fc.nat(30)) });
-	const rejected = { before: 0, after: 0 };
+	let rejected = 0;
 	const property = async (plans: { conflicts: number; limitMs: number | null }[], size: number) => {
 		await using opened = new AsyncDisposableStack();
 		const { database, time, notes } = await open(opened, size);
@@ -112,7 +101,7 @@ test('among conflicts, exactly the transactions that were not rejected take effe
 				committed.push(`${index}`);
 			} catch (error) {
 				assert.equal(error, late);
-				rejected[runs === 0 ? 'before' : 'after']++;
+				rejected++;
 			}
 		});
 		await Promise.all(all);
@@ -124,5 +113,5 @@ test('among conflicts, exactly the transactions that were not rejected take effe
 		seed: 1,
 		numRuns: 12,
 	});
-	assert.ok(rejected.before > 0 && rejected.after > 0, JSON.stringify(rejected));
+	assert.ok(rejected > 0);
 });

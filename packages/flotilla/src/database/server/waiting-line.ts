@@ -10,6 +10,10 @@ type Transact<T> = (work: Work<T>, waitsAgain?: () => void) => Promise<T>;
 interface Place {
 	readonly limit: QueueLimit;
 	readonly reject: (error: Error) => void;
+	/** The commits of the line before it came. */
+	readonly commits: number;
+	/** Whether its limit has passed without any further commit. It then has none. */
+	isExempt: boolean;
 	/** Set once it is rejected. */
 	error: Error | undefined;
 }
@@ -18,23 +22,35 @@ interface Place {
  * Enforces the `QueueLimit` of transactions that wait for a run of their function: for a group, a connection or a turn, or after
  * a conflict. Admission control bounds only the first of these waits, and only by an estimate.
  *
- * A transaction is rejected when another one begins after its limit. So a line that stalls rejects nothing: it is not overloaded,
- * it waits for the server or a lock. The function of a rejected transaction never runs again, and its earlier runs are rolled back.
+ * A transaction is rejected when the line moves after its limit, if others have committed within it. A line without commits is not
+ * overloaded: it waits for the server or a lock. The function of a rejected transaction never runs again, and its earlier runs are
+ * rolled back.
  */
 export class WaitingLine {
 	readonly #clock: Pick<Clock, 'monotonicMs'>;
 	readonly #waiting = new InFlight<Place>();
 	/** No limit of those that wait ends earlier. */
 	#dueMs = Infinity;
+	#commits = 0;
 
 	constructor(clock: Pick<Clock, 'monotonicMs'>) {
 		this.#clock = clock;
 	}
 
 	run<T>(work: Work<T>, limit: QueueLimit | undefined, transact: Transact<T>): Promise<T> {
-		if (limit === undefined) return transact((session) => this.#begin(work, session));
+		if (limit === undefined) {
+			const ending = transact((session) => this.#begin(work, session));
+			ending.then(this.#committed, ignore);
+			return ending;
+		}
 		const { promise, resolve, reject } = Promise.withResolvers<T>();
-		const place: Place = { limit, reject, error: undefined };
+		const place: Place = {
+			limit,
+			reject,
+			commits: this.#commits,
+			isExempt: false,
+			error: undefined,
+		};
 		const inPlace: Work<T> = (session) => {
 			if (place.error !== undefined) return Promise.reject(place.error);
 			this.#waiting.delete(place);
@@ -42,7 +58,11 @@ export class WaitingLine {
 		};
 		const wait = (): void => this.#wait(place);
 		wait();
-		transact(inPlace, wait).then(resolve, (error: unknown) => {
+		const succeed = (value: T): void => {
+			this.#committed();
+			resolve(value);
+		};
+		transact(inPlace, wait).then(succeed, (error: unknown) => {
 			this.#waiting.delete(place);
 			reject(error);
 		});
@@ -50,17 +70,24 @@ export class WaitingLine {
 	}
 
 	#wait(place: Place): void {
-		if (place.error !== undefined) return;
+		if (place.error !== undefined || place.isExempt) return;
 		this.#waiting.add(place);
 		this.#dueMs = Math.min(this.#dueMs, place.limit.deadlineMs);
 	}
 
 	#begin<T>(work: Work<T>, session: SqlSession): Promise<T> {
-		if (this.#waiting.size > 0) this.#rejectLate(this.#clock.monotonicMs());
+		this.#rejectLate();
 		return work(session);
 	}
 
-	#rejectLate(nowMs: number): void {
+	readonly #committed = (): void => {
+		this.#rejectLate();
+		this.#commits++;
+	};
+
+	#rejectLate(): void {
+		if (this.#waiting.size === 0) return;
+		const nowMs = this.#clock.monotonicMs();
 		if (nowMs < this.#dueMs) return;
 		this.#dueMs = Infinity;
 		for (const place of this.#waiting.values()) {
@@ -70,8 +97,12 @@ export class WaitingLine {
 				continue;
 			}
 			this.#waiting.delete(place);
+			place.isExempt = place.commits === this.#commits;
+			if (place.isExempt) continue;
 			place.error = limit.rejection();
 			place.reject(place.error);
 		}
 	}
 }
+
+function ignore(): void {}

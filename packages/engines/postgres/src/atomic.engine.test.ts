@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { app, contract, isFlotillaError, type Service, service } from 'flotilla';
+import { nodeHost } from 'flotilla/engine';
 import { run } from 'flotilla/run';
 import connect from 'postgres';
 import { z } from 'zod';
@@ -138,4 +139,23 @@ test('while a row is in doubt, its writers are rejected in time, and queries con
 		String(done),
 	);
 	assert.deepEqual(await total(), { amount: 7 + done.length });
+});
+
+test('the transaction of a call may wait for half of its 10 seconds, also within atomic', {
+	skip,
+}, async ({ mock }) => {
+	await using market = await open();
+	const { fleet, euros } = market;
+	const { prototype } = euros.constructor;
+	const spies = ['transaction', 'prepare'].map((method) => mock.method(prototype, method));
+	const { clock } = nodeHost();
+	const beforeMs = clock.monotonicMs();
+	await fleet.client(Euros).change({ id: 1, amount: 1 });
+	await fleet.client(Exchange).toDollars({ amount: 1 });
+	const spentMs = clock.monotonicMs() - beforeMs;
+	for (const spy of spies) {
+		const limit = spy.mock.calls.map((call) => call.arguments[2]).find(Boolean);
+		const errorMs = Math.abs(limit.deadlineMs - beforeMs - 5_000);
+		assert.ok(errorMs <= spentMs + 1, `${errorMs} ms`);
+	}
 });

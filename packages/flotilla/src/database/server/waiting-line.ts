@@ -7,13 +7,18 @@ type Work<T> = (session: SqlSession) => Promise<T>;
 /** Runs a transaction to its end. It calls `waitsAgain` whenever a run was rolled back, and another one is to follow. */
 type Transact<T> = (work: Work<T>, waitsAgain?: () => void) => Promise<T>;
 
+/** The next commit of a line. Its time is `Infinity` until it has happened. */
+interface Commit {
+	atMs: number;
+}
+
 interface Place {
 	readonly limit: QueueLimit;
 	readonly reject: (error: Error) => void;
-	/** The commits of the line before it came. */
-	readonly commits: number;
-	/** Whether its limit has passed without any further commit. It then has none. */
-	isExempt: boolean;
+	/** What was left of its limit when it came. */
+	readonly leftMs: number;
+	/** The first commit after it came. */
+	readonly commit: Commit;
 	/** Set once it is rejected. */
 	error: Error | undefined;
 }
@@ -22,16 +27,16 @@ interface Place {
  * Enforces the `QueueLimit` of transactions that wait for a run of their function: for a group, a connection or a turn, or after
  * a conflict. Admission control bounds only the first of these waits, and only by an estimate.
  *
- * A transaction is rejected when the line moves after its limit, if others have committed within it. A line without commits is not
- * overloaded: it waits for the server or a lock. The function of a rejected transaction never runs again, and its earlier runs are
- * rolled back.
+ * A line without commits is not overloaded: it waits for the server or a lock. So the time of a transaction counts from the first
+ * commit of another, and it is rejected when the line moves after that time. Its function then never runs again, and its earlier
+ * runs are rolled back.
  */
 export class WaitingLine {
 	readonly #clock: Pick<Clock, 'monotonicMs'>;
 	readonly #waiting = new InFlight<Place>();
 	/** No limit of those that wait ends earlier. */
 	#dueMs = Infinity;
-	#commits = 0;
+	#nextCommit: Commit = { atMs: Infinity };
 
 	constructor(clock: Pick<Clock, 'monotonicMs'>) {
 		this.#clock = clock;
@@ -47,8 +52,8 @@ export class WaitingLine {
 		const place: Place = {
 			limit,
 			reject,
-			commits: this.#commits,
-			isExempt: false,
+			leftMs: limit.deadlineMs - this.#clock.monotonicMs(),
+			commit: this.#nextCommit,
 			error: undefined,
 		};
 		const inPlace: Work<T> = (session) => {
@@ -70,7 +75,7 @@ export class WaitingLine {
 	}
 
 	#wait(place: Place): void {
-		if (place.error !== undefined || place.isExempt) return;
+		if (place.error !== undefined) return;
 		this.#waiting.add(place);
 		this.#dueMs = Math.min(this.#dueMs, place.limit.deadlineMs);
 	}
@@ -81,8 +86,9 @@ export class WaitingLine {
 	}
 
 	readonly #committed = (): void => {
+		this.#nextCommit.atMs = this.#clock.monotonicMs();
+		this.#nextCommit = { atMs: Infinity };
 		this.#rejectLate();
-		this.#commits++;
 	};
 
 	#rejectLate(): void {
@@ -91,14 +97,12 @@ export class WaitingLine {
 		if (nowMs < this.#dueMs) return;
 		this.#dueMs = Infinity;
 		for (const place of this.#waiting.values()) {
-			const { limit } = place;
-			if (nowMs < limit.deadlineMs) {
-				this.#dueMs = Math.min(this.#dueMs, limit.deadlineMs);
+			const { limit, leftMs, commit } = place;
+			if (nowMs < commit.atMs + leftMs) {
+				this.#dueMs = Math.min(this.#dueMs, Math.min(commit.atMs, nowMs) + leftMs);
 				continue;
 			}
 			this.#waiting.delete(place);
-			place.isExempt = place.commits === this.#commits;
-			if (place.isExempt) continue;
 			place.error = limit.rejection();
 			place.reject(place.error);
 		}

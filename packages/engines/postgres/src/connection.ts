@@ -65,6 +65,8 @@ const BEGIN_ON_STANDBY = 'begin isolation level repeatable read, read only';
  */
 const BEGIN_READ_COMMITTED = 'begin isolation level read committed';
 
+const SELECT_WRITABLE = `select ${WRITABLE_CHECK}`;
+
 export interface ConnectionOptions extends ClientOptions, SettingsOptions {
 	/**
 	 * Identifies the lock and the notifications of this database on the server: `a-z`, `0-9` and `_`.
@@ -489,7 +491,7 @@ export class PostgresConnection implements ServerConnection {
 			// A read-only server would accept the decision, which its successor would then never get.
 			await this.#send([
 				this.#control(BEGIN_ON_STANDBY),
-				checking(new Step(unprepared(`select ${WRITABLE_CHECK}`), 'inner')),
+				checking(new Step(this.#options.texts.control(SELECT_WRITABLE, 'writable'), 'inner')),
 				this.#control('commit', 'end'),
 				new Step(unprepared(`${verb} prepared '${this.#nameOf(id)}'`), 'standalone'),
 			]);

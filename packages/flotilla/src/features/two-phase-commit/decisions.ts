@@ -83,8 +83,10 @@ export async function listCommits(session: SqlSession): Promise<readonly Decisio
 
 /** Forgets a commit that all participants know. */
 export async function forgetCommit(database: Database, transaction: string): Promise<void> {
+	const { strings, values } = sql`delete from flotilla_decisions where id = ${transaction}`;
+	// As a write it leaves in the packet of its group, and needs no round trip of its own.
 	await database.transaction(
-		(session) => session.query(sql`delete from flotilla_decisions where id = ${transaction}`),
+		(session) => session.query({ strings, values, isWrite: true }),
 		'read-committed',
 	);
 }

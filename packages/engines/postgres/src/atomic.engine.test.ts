@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { app, contract, isFlotillaError, type Service, service } from 'flotilla';
-import { nodeHost } from 'flotilla/engine';
+import { nodeHost, ServerDatabase } from 'flotilla/engine';
 import { run } from 'flotilla/run';
 import connect from 'postgres';
 import { z } from 'zod';
@@ -145,9 +145,9 @@ test('the transaction of a call may wait for half of its 10 seconds, also within
 	skip,
 }, async ({ mock }) => {
 	await using market = await open();
-	const { fleet, euros } = market;
-	const { prototype } = euros.constructor;
-	const spies = ['transaction', 'prepare'].map((method) => mock.method(prototype, method));
+	const { fleet } = market;
+	const { prototype } = ServerDatabase;
+	const spies = [mock.method(prototype, 'transaction'), mock.method(prototype, 'prepare')];
 	const { clock } = nodeHost();
 	const beforeMs = clock.monotonicMs();
 	await fleet.client(Euros).change({ id: 1, amount: 1 });
@@ -155,7 +155,7 @@ test('the transaction of a call may wait for half of its 10 seconds, also within
 	const spentMs = clock.monotonicMs() - beforeMs;
 	for (const spy of spies) {
 		const limit = spy.mock.calls.map((call) => call.arguments[2]).find(Boolean);
-		const errorMs = Math.abs(limit.deadlineMs - beforeMs - 5_000);
+		const errorMs = Math.abs((limit?.deadlineMs ?? Infinity) - beforeMs - 5_000);
 		assert.ok(errorMs <= spentMs + 1, `${errorMs} ms`);
 	}
 });

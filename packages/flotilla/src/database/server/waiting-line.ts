@@ -15,7 +15,7 @@ interface Commit {
 interface Place {
 	readonly limit: QueueLimit;
 	readonly reject: (error: Error) => void;
-	/** What was left of its limit when it came. */
+	/** The rest of its limit when it came. */
 	readonly leftMs: number;
 	/** The first commit after it came. */
 	readonly commit: Commit;

@@ -1,5 +1,6 @@
 import { type Report, type SimulateOptions, simulate, type World } from '@flotilla/simulator';
 import { Orders } from '@shop/contracts';
+import { adminClient, WorkAdmin } from 'flotilla/admin';
 import type { Subject } from '../harness/subject.ts';
 
 /** After the last long outage, the fleet may have much work to catch up with. */
@@ -59,7 +60,8 @@ export function simulatedShop(
 /** Places orders at a constant rate, and waits until all orders and events are processed. */
 async function orderAllTheTime(world: World, seconds: number, placed: () => void): Promise<void> {
 	for (const service of ['orders', 'products', 'payments']) {
-		world.eventually(`every event of ${service} has arrived`, () => {
+		world.eventually(`every event of ${service} has arrived`, async () => {
+			await retryCrashedEvents(world, service);
 			return (
 				world.rows(service)`
 					select id from flotilla_log where position is null
@@ -83,4 +85,14 @@ async function orderAllTheTime(world: World, seconds: number, placed: () => void
 		}
 		await Promise.all(inFlight);
 	});
+}
+
+/** An event whose subscriber loses its connection four times in a row waits for an operator. No other failed work is retried. */
+async function retryCrashedEvents(world: World, service: string): Promise<void> {
+	if (world.rows(service)`select ordering_key from flotilla_parked`.length === 0) return;
+	const work = adminClient(WorkAdmin, world);
+	const { items } = await work.list({ kind: 'event', state: 'failed' }, { service });
+	for (const { kind, id, error } of items) {
+		if (error.includes('FLOTILLA_WORK_CRASHED')) await work.retry({ kind, id }, { service });
+	}
 }
